@@ -15,6 +15,7 @@
 //   builds/        the source of the running Dockerfile build, and the list of cached layers
 //   programs/      links to versions of runtimes whose files have other names
 //   network.json   with network-secrets.json: what the proxy needs to work without a peer
+//   reserve/       space for a start and for deletions on a full disk (src/platform/fs/reserve.ts)
 //   usage.json     the usage history, while the agent restarts
 //
 // L1. The lock file appears atomically with its content (link), and identifies a process by pid, start time and boot id.

@@ -39,6 +39,8 @@ export const agentLimits = {
   firewallSettleMs: 1_000,
   /** Size of the list of the machine's firewall rules or interfaces. */
   networkListBytesMax: 16 * MiB,
+  /** The size of the reserve in the agent's directory. */
+  reserveBytes: 8 * 1024 ** 2,
   /** Timeout of `ip` and `nft`. */
   namesCommandMs: 20_000,
   /** A container that has made its hosts file larger gets no further names. */

@@ -5,6 +5,7 @@ import { OrionError } from '../src/lib/errors.ts';
 import { labelsSchema } from '../src/model/metadata.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
 import type { Interceptor } from '../src/platform/fs/interception.ts';
+import { keepReserve, withReserve } from '../src/platform/fs/reserve.ts';
 import { detectPrivatePorts } from '../src/platform/net/private-ports.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
@@ -60,13 +61,16 @@ interface Opened {
 }
 
 async function open(options: AgentOptions, users: Users): Promise<Opened> {
-  const directory = openDirectory(resolve(options.dataDir), users.workloads);
+  const path = resolve(options.dataDir);
+  const directory = await withReserve(path, () => openDirectory(path, users.workloads));
   try {
     const components = await createComponents(options, directory, users);
     await start(components);
+    const endReserve = keepReserve(path, agentLimits.reserveBytes);
     const end = async (how: Ending): Promise<void> => {
       await how(components);
       close(components);
+      await endReserve();
       directory.release();
     };
     return { components, end };

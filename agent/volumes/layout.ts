@@ -111,10 +111,12 @@ export function moveDurably(from: string, to: string): void {
 export class VolumeLayout {
   /** Dates kept data and backups. */
   readonly clock = new LeaderClock();
+  readonly agentDirectory: string;
   readonly sites: Sites;
   readonly versions: VersionStore;
 
   constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
+    this.agentDirectory = agentDirectory;
     this.sites = new Sites(agentDirectory, place, disks);
     this.versions = new VersionStore(this.sites.own);
   }

@@ -31,6 +31,7 @@ import type {
   VolumeMount,
 } from '../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../src/model/services/volumes.ts';
+import { withReserve } from '../../src/platform/fs/reserve.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { KeyedQueue } from '../keyed-queue.ts';
 import type { Lifecycle } from '../lifecycle.ts';
@@ -381,12 +382,15 @@ export class Volumes implements Lifecycle {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
       const endRemoval = this.#options.reconciler.beginRemoval();
-      await this.#options.reconciler.paths.remove(volume);
-      await this.#options.reconciler.synchronous.remove(volume.uid);
-      await this.#turns.take([volume.name], () => this.#directories.retire(volume));
-      const mounts = await this.#directories.purge(volume);
-      if (mounts.length > 0) this.#options.log({ ...fields, mounts }, 'left the mounts in a deleted volume');
-      await this.#options.reconciler.remove(volume);
+      await withReserve(this.#options.directory, async () => {
+        await this.#options.reconciler.paths.remove(volume);
+        await this.#options.reconciler.synchronous.remove(volume.uid);
+        await this.#turns.take([volume.name], () => this.#directories.retire(volume));
+        const mounts = await this.#directories.purge(volume);
+        if (mounts.length > 0)
+          this.#options.log({ ...fields, mounts }, 'left the mounts in a deleted volume');
+        await this.#options.reconciler.remove(volume);
+      });
       endRemoval();
       this.#options.log(fields, 'volume removed');
       return true;

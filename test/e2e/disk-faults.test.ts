@@ -1,5 +1,7 @@
 // Disks that fail beneath a running peer: it stops rather than believe what it cannot know, and nothing is lost.
 
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/model/objects.ts';
@@ -144,12 +146,13 @@ test.skipIf(!canMountTmpfs).each([
 );
 
 test.skipIf(!canMountTmpfs)(
-  'a peer that is started on a disk without any room waits for it, ends when it is told to, and starts by itself once there is some',
+  'a peer that is started on a disk without any room or reserve waits for it, ends when it is told to, and starts by itself once there is some',
   async () => {
     const [small] = (await startOnSmallDisks(1)) as [Peer];
     const load = loadOn(() => cluster.peers.filter((peer) => peer !== small));
     await untilMore(load);
     await small.kill();
+    rmSync(join(small.dataDir, 'reserve'), { recursive: true });
     const giveBack = fillUp(small.dataDir, nothingLeft);
     const untilItWaited = (times: number): Promise<true> =>
       cluster.until('it says that it waits', () =>
@@ -175,9 +178,14 @@ test.skipIf(!canMountTmpfs)(
 );
 
 test.skipIf(!canMountTmpfs)(
-  'a cluster is read-only while a majority of its disks is full, and no longer',
+  'while a majority of its disks is full, a cluster only deletes, also after a restart',
   async () => {
     const small = await startOnSmallDisks(2);
+    const old = (peer: Peer | undefined): string => `${peer?.api}/api/settings/old`;
+    await request(old(await cluster.leader()), { method: 'PUT', body: { data: 'x' } });
+    await cluster.until('the reserves are whole', () =>
+      small.every(({ dataDir }) => readdirSync(join(dataDir, 'reserve')).length === 12),
+    );
     const load = loadOn(() => cluster.peers);
     await untilMore(load);
     const giveBack = small.map(({ dataDir }) => fillUp(dataDir, nothingLeft));
@@ -191,6 +199,11 @@ test.skipIf(!canMountTmpfs)(
       return status === 503;
     });
     expect((await request(`${small[0]?.api}/api/settings?consistency=stale`)).status).toBe(200);
+    for (const peer of cluster.peers) await peer.kill();
+    for (const peer of cluster.peers) peer.start();
+    await cluster.ready();
+    expect((await request(old(small[0]), { method: 'DELETE' })).status).toBe(204);
+    expect((await request(old(small[0]), { method: 'PUT', body: { data: 'y' } })).status).toBe(503);
     for (const give of giveBack) give();
     await untilMore(load, 100);
     await cluster.until('no alarm stands', async () => (await alarmsOf(await cluster.leader())).length === 0);

@@ -69,7 +69,7 @@ test('a flush that takes too long makes new commands wait, until it ends', async
   expect(applier.lagging).toBe(false);
 });
 
-test('a disk that stays full makes new commands wait, although each try ends', async () => {
+test('a flush that lacks space holds up no command, since that may free some', async () => {
   const { applier, clock, flushes, fatal, apply } = setUp();
   apply();
   clock.advance(limits.flushMs);
@@ -78,11 +78,7 @@ test('a disk that stays full makes new commands wait, although each try ends', a
     await turn();
     clock.advance(limits.flushRetryMs);
   }
-  expect(applier.lagging).toBe(true);
-  expect(fatal).toEqual([]);
-  flushes.at(-1)?.end();
-  await turn();
-  expect(applier.lagging).toBe(false);
+  expect([applier.lagging, fatal]).toEqual([false, []]);
 });
 
 test('bytes that wait for a flush are bounded, also those that came while it was under way', async () => {

@@ -108,10 +108,10 @@ test('a write that waits for room on a full disk does not count as hanging, unti
   const { driver, clock, writes, seen } = alone();
   driver.start();
   while (writes.length === 0) clock.advance(limits.tickMs);
-  driver.notify({ kind: 'diskFull', full: true });
+  driver.onSpace(true);
   clock.advance(peerLimits.diskGiveUpMs * 3);
   expect(seen).toEqual({ stalls: 0, errors: [] });
-  driver.notify({ kind: 'diskFull', full: false });
+  driver.onSpace(false);
   clock.advance(peerLimits.diskGiveUpMs + 10 * limits.tickMs);
   expect(seen.errors).toHaveLength(1);
 });

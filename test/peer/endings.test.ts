@@ -34,7 +34,7 @@ class HeldLog extends MemoryLogStore {
     return new Promise((_resolve, reject) => (this.giveUp = () => reject(noRoom)));
   }
 
-  override onSpace(listener: ((full: boolean) => void) | undefined): void {
+  override onSpace(listener: Parameters<MemoryLogStore['onSpace']>[0]): void {
     if (listener === undefined) this.giveUp();
   }
 }

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import type { Lifecycle } from '../../src/server/peer/lifecycle.ts';
 import {
   assertServing,
@@ -26,11 +27,13 @@ function lifeWith(facts: {
   refusesWrites?: OrionError;
   received?: number;
   caughtUp?: boolean;
+  isFreeing?: boolean;
 }): Lifecycle {
   const configuration = { voters: [a, b, c], outgoing: facts.outgoing ?? [], learners: [], removed: [] };
   const core = {
     status: { configuration },
     refusesAll: facts.refusesAll,
+    isFreeing: facts.isFreeing,
     stateCheck: { refusesWrites: facts.refusesWrites },
     snapshots: { received: facts.received },
   };
@@ -38,12 +41,13 @@ function lifeWith(facts: {
     ...(facts.full ?? []).map((peer) => ({ peer, kind: 'disk-full' })),
     ...(facts.lost ?? []).map((peer) => ({ peer, kind: 'corruption' })),
   ];
+  const linked = new Set([...(facts.linked ?? []), ...(facts.full ?? []).map((peer) => `store-${peer}`)]);
   return {
     self: a,
     core,
     phase: { kind: 'running', core, caughtUp: facts.caughtUp ?? true },
     isRemoved: false,
-    links: { identity: (storeId: string) => (facts.linked?.includes(storeId) === true ? {} : undefined) },
+    links: { identity: (storeId: string) => (linked.has(storeId) ? {} : undefined) },
     alarms: {
       list: () => alarms,
       isActive: (asked: string) => alarms.some(({ kind }) => kind === asked),
@@ -60,9 +64,29 @@ test('too much at once is BUSY; disks of a majority that are full are NO_QUORUM,
   });
 });
 
-test('while the disks of a majority are full nothing is written, not even where there is room', () => {
-  expect(() => assertWritable(lifeWith({ full: ['b'] }))).not.toThrow();
-  expect(() => assertWritable(lifeWith({ full: ['b', 'c'] }))).toThrow('the disks of b, c are full');
+test('while the quorum needs a full disk, only what frees space is written, and what follows from it', () => {
+  const admitted = (facts: Parameters<typeof lifeWith>[0]): string[] =>
+    (
+      [
+        ['setting.put', 'user'],
+        ['volume.delete', 'user'],
+        ['app.stop', 'user'],
+        ['node.register', 'controller'],
+        ['assignment.stop', 'controller'],
+      ] as const
+    ).flatMap(([kind, by]) => {
+      try {
+        assertWritable(lifeWith(facts), { kind } as CommandBody, by);
+        return kind;
+      } catch {
+        return [];
+      }
+    });
+  const freeing = ['volume.delete', 'app.stop', 'node.register'];
+  expect(admitted({ full: ['b'], linked: ['store-c'] })).toHaveLength(5);
+  expect(admitted({ full: ['b'] })).toEqual(freeing);
+  expect(admitted({ full: ['b', 'c'] })).toEqual(freeing);
+  expect(admitted({ full: ['b', 'c'], isFreeing: true })).toEqual([...freeing, 'assignment.stop']);
 });
 
 test('a peer that has given way to a takeover reports no lost quorum', () => {
@@ -97,7 +121,9 @@ test('a peer whose state differs is not ready, and serves nothing; with no major
   expect(() => assertServing(differs)).toThrow('it differs');
   expect(notReady(differs, true)).toEqual(['it differs']);
   const undecided = lifeWith({ refusesWrites: new OrionError('NO_QUORUM', 'nobody knows') });
-  expect(() => assertWritable(undecided)).toThrow('nobody knows');
+  expect(() => assertWritable(undecided, { kind: 'service.delete', name: 'web' }, 'user')).toThrow(
+    'nobody knows',
+  );
   expect(() => assertServing(undecided)).not.toThrow();
   expect(notReady(undecided, true)).toEqual([]);
 });

@@ -158,7 +158,7 @@ export class MemoryLogStore implements LogStore {
     return { bytes, segments: 1, bytesWritten: bytes, syncs, syncP99Ms, free: undefined };
   }
 
-  onSpace(_listener: ((full: boolean) => void) | undefined): void {}
+  onSpace(_listener: Parameters<LogStore['onSpace']>[0]): void {}
 
   async close(): Promise<void> {}
 

@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { withReserve } from '../../../src/platform/fs/reserve.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
@@ -100,10 +101,13 @@ export class KeptRemoval implements VolumeExtension {
       const removals = choose(layout.kept())
         .filter(({ id }) => !restored.has(id))
         .map(async ({ id, path }) => {
-          passOn(dirname(path), layout.keptNextTo(path));
-          const files = layout.discard(dirname(path));
+          const files = withReserve(layout.agentDirectory, () => {
+            passOn(dirname(path), layout.keptNextTo(path));
+            return layout.discard(dirname(path));
+          });
           this.#host.onChange();
           await files;
+          this.#host.onChange(); // On a full disk, a later attempt has removed it.
           this.#log({ id }, 'kept data removed');
         });
       await Promise.all(removals);

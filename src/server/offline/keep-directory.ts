@@ -5,6 +5,7 @@ import { copyFile, link, mkdir, open, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import { removeTree } from '../../platform/fs/remove-tree.ts';
+import { reserveName } from '../../platform/fs/reserve.ts';
 import { onDisk } from '../storage/faults.ts';
 import { lockDirectory } from '../storage/lock.ts';
 import { versionJump } from './begin.ts';
@@ -55,7 +56,7 @@ async function copyEntries({
 }): Promise<void> {
   await mkdir(to, { mode: 0o700 });
   for (const entry of await readdir(from, { withFileTypes: true })) {
-    if (entry.name === 'LOCK' || entry.name.startsWith(prefix)) continue;
+    if (entry.name === 'LOCK' || entry.name === reserveName || entry.name.startsWith(prefix)) continue;
     const paths = { from: join(from, entry.name), to: join(to, entry.name) };
     if (entry.isDirectory()) await copyEntries({ ...paths, isLinked: isLinked || linked.has(entry.name) });
     else if (entry.isFile()) await (isLinked ? link : copyDurably)(paths.from, paths.to);

@@ -17,7 +17,7 @@ export const ownAlarmMessages = {
   corruption:
     'Its disk lost entries that it may have acknowledged: it neither votes nor counts towards a quorum until the leader has repaired ' +
     'its log. Check the disk.',
-  'disk-full': 'Its disk is full: it accepts no new entries. Free up space on that disk.',
+  'disk-full': 'Its disk is full: it accepts only the changes that free space. Free up space on that disk.',
   'disk-stalled':
     'A write to its log is taking too long: if it is the leader, it transfers leadership. Check the disk.',
 } as const;

@@ -7,8 +7,8 @@
 // W3. Without changed rows there is no flush, unless it would allow compaction: an idle cluster writes
 //     nothing.
 // W4. A failed flush stops the peer, and is the last one. A flush that finds the disk full is retried with
-//     the newer changes. A full or slow disk only makes new commands BUSY, once too many rows or bytes wait,
-//     or wait too long.
+//     the newer changes. A full or slow disk only makes new commands BUSY, once too many rows or bytes wait.
+//     So does a flush that takes too long, unless it lacks space: a command may free some.
 // W5. A snapshot replaces the state between two flushes, and nothing is applied meanwhile.
 // W6. An entry that this build cannot read is never skipped: apply stops there (`onUnreadable`). A newer
 //     build resumes at the same entry. The same holds for a command of a level below `oldestLevel`.
@@ -92,7 +92,7 @@ export class Applier {
     return (
       this.#dirtyCount > this.#unflushedRowsMax ||
       this.#unflushedBytes > peerLimits.unflushedBytesMax ||
-      waitedMs > peerLimits.unflushedMs
+      (waitedMs > peerLimits.unflushedMs && !this.#foundFull)
     );
   }
 

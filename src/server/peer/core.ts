@@ -4,7 +4,7 @@
 import { membersOf } from '../../../raft/membership.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
-import type { Genesis, Member, Message, Snapshot, StoreId, Term } from '../../../raft/types.ts';
+import type { Entry, Genesis, Member, Message, Snapshot, StoreId, Term } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -17,6 +17,7 @@ import { Applier } from './applier.ts';
 import { Barriers } from './barriers.ts';
 import { Driver } from './driver.ts';
 import { handleForward } from './forwarding.ts';
+import { freesSpace, neededFullDisks } from './full-disks.ts';
 import { peerLimits } from './limits.ts';
 import { PendingMemberChanges } from './membership/pending-member-changes.ts';
 import { MismatchFlagWriter } from './mismatch-flag-writer.ts';
@@ -29,6 +30,7 @@ import type {
   ForwardReply,
   LogStore,
   PeerMessage,
+  Space,
   StateStore,
   Transport,
 } from './ports.ts';
@@ -93,7 +95,10 @@ export class Core implements WriteParts {
   readonly #compactor: Compactor;
   readonly #mismatchFlagWriter: MismatchFlagWriter;
   #status: RaftStatus;
-  #isFull = false;
+  #space: Space = 'free';
+  /** Raft has the input `diskFull`. */
+  #refusesEntries = false;
+  #freeingUntilMs = Number.NEGATIVE_INFINITY;
   /** Why this build cannot apply the log any further. */
   #outdated: OrionError | undefined;
 
@@ -148,6 +153,7 @@ export class Core implements WriteParts {
           if (result?.kind === 'refused' && result.code === 'INTERNAL') {
             options.logger({ index: entry.index, error: result.message }, 'a command could not be applied');
           }
+          this.#noteFreeing(entry);
           this.proposals.onApplied(entry, result);
           this.members.onApplied(entry);
           this.barriers.onApplied();
@@ -163,7 +169,7 @@ export class Core implements WriteParts {
       store: stateStore,
       clock,
       status: () => this.#driver.status(),
-      isFull: () => this.#isFull,
+      isFull: () => this.#space !== 'free',
       send,
       onSent: (storeId, index) => this.#driver.notify({ kind: 'snapshotSent', storeId, index }),
       onReceived: (term, snapshot) => this.#driver.notify({ kind: 'snapshotReceived', term, snapshot }),
@@ -214,12 +220,18 @@ export class Core implements WriteParts {
     this.stateCheck.start();
   }
 
-  /** The disk is full, or has space again. */
-  onSpace(full: boolean): void {
-    this.#isFull = full;
-    this.#driver.notify({ kind: 'diskFull', full });
-    this.snapshots.onSpace(full);
-    this.#raise('disk-full', full);
+  onSpace(space: Space): void {
+    const isFull = space !== 'free';
+    this.#space = space;
+    this.#driver.onSpace(isFull);
+    this.snapshots.onSpace(isFull);
+    this.#raise('disk-full', isFull);
+    this.#updateRefusal();
+  }
+
+  /** Whether the controllers may write to full disks (F2 of full-disks.ts). */
+  get isFreeing(): boolean {
+    return this.#options.clock.monotonicMs() < this.#freeingUntilMs;
   }
 
   /** Which learners may become voters; undefined: any. */
@@ -325,10 +337,32 @@ export class Core implements WriteParts {
     const hasNewLeader = status.leader !== undefined && (status.leader !== leader || status.term !== term);
     if (hasNewLeader) this.forwards.abandon(); // the new leader knows their outcomes; the old one may never
     this.#raise('corruption', status.impaired);
+    this.#updateRefusal();
     this.snapshots.onStatus(status);
     if (this.stateCheck.standing.kind === 'differs') this.snapshots.onDiffers();
     this.#compactor.onStatus(status);
     this.#options.onStatus(status);
+  }
+
+  /** F1 of full-disks.ts. */
+  #updateRefusal(): void {
+    const { alarms, self, linked } = this.#options;
+    const isReached = (storeId: StoreId): boolean => storeId === self.storeId || linked().includes(storeId);
+    const full =
+      this.#space === 'exhausted' ||
+      (this.#space === 'full' && neededFullDisks(this.#status.configuration, alarms, isReached).length === 0);
+    if (full !== this.#refusesEntries) this.#driver.notify({ kind: 'diskFull', full });
+    this.#refusesEntries = full;
+  }
+
+  /** Every peer notes it, so that the next leader continues. */
+  #noteFreeing({ payload }: Entry): void {
+    const { alarms, codec, clock } = this.#options;
+    if (payload.kind !== 'command' || !alarms.isActive('disk-full')) return;
+    const command = codec.decode(payload.data);
+    // A controller's own deletions must not prolong its time.
+    if (command.origin !== undefined && freesSpace(command))
+      this.#freeingUntilMs = clock.monotonicMs() + peerLimits.freeingMs;
   }
 
   /** In the order of R10: the state first, then the log, which the driver writes when this has resolved. */

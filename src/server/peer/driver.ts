@@ -157,8 +157,12 @@ export class Driver {
 
   /** Local inputs are always accepted: they are few, and never repeated (D5). */
   notify(input: OwnInput): void {
-    if (input.kind === 'diskFull') this.#isFull = input.full;
     this.#push(input);
+  }
+
+  /** A write to a full disk may wait for space, which is no stall. */
+  onSpace(isFull: boolean): void {
+    this.#isFull = isFull;
   }
 
   #push(input: Input): void {

@@ -39,7 +39,7 @@ import { identityOf } from './membership/identity.ts';
 import { Readdressing } from './membership/readdressing.ts';
 import { Roster } from './membership/roster.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { PeerIdentity, PeerMessage, PeerRun, RestoredLog } from './ports.ts';
+import type { PeerIdentity, PeerMessage, PeerRun, RestoredLog, Space } from './ports.ts';
 
 type Phase =
   | { readonly kind: 'founding'; readonly reason: string }
@@ -78,7 +78,7 @@ export class Lifecycle {
   #phase: Phase = { kind: 'founding', reason: 'no other peer has connected yet' };
   /** Set while genesis is being written; handshakes that arrive meanwhile are evaluated afterwards. */
   #writing: Promise<void> | undefined;
-  #isDiskFull = false;
+  #space: Space = 'free';
   #promotable: readonly StoreId[] | undefined;
   /** The genesis of a leader that sends to this store although it has no log yet. */
   #followed: Genesis | undefined;
@@ -186,9 +186,9 @@ export class Lifecycle {
     const { log, transport } = this.#options;
     const { genesis } = log.restored;
     if (log.identity.retired) return void (this.#phase = { kind: 'superseded', reason: diskRollbackReason }); // E4
-    log.onSpace((full) => {
-      this.#isDiskFull = full;
-      this.core?.onSpace(full);
+    log.onSpace((space) => {
+      this.#space = space;
+      this.core?.onSpace(space);
     });
     if (genesis !== undefined) {
       await log.joinCluster(genesis.clusterId);
@@ -267,7 +267,7 @@ export class Lifecycle {
     this.#phase = phase;
     this.roster.onConfiguration(core.status.configuration, genesis);
     core.start();
-    if (this.#isDiskFull) core.onSpace(true);
+    if (this.#space !== 'free') core.onSpace(this.#space);
     core.setPromotable(this.#promotable);
     void catchUp(phase, this.leadership, () => this.#phase === phase);
   }

@@ -60,6 +60,8 @@ export const peerLimits = {
   unflushedBytesMax: 64 * MiB,
   /** How long one flush may take before new commands are refused with BUSY, in milliseconds. */
   unflushedMs: 10_000,
+  /** How long controllers may write to full disks after a command that frees space, in milliseconds. */
+  freeingMs: 120_000,
   /** State hashes kept per peer. */
   stateHashesKept: 64,
 } as const;

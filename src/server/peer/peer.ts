@@ -195,7 +195,7 @@ export class Peer implements ControlPlane {
     origin: Origin | undefined,
     withinMs: number = limits.requestMs,
   ): Promise<Applied> {
-    assertWritable(this.#life);
+    assertWritable(this.#life, body, 'user');
     const need = levelNeededBy(body);
     if (need === undefined || need.level <= this.#state.level)
       return this.#writer.write(this.#encode(body, origin), withinMs);
@@ -210,7 +210,7 @@ export class Peer implements ControlPlane {
   async proposeAsLeader(term: number, body: CommandBody): Promise<Applied> {
     const core = this.#life.core;
     if (core === undefined || this.#life.leadership.controlTerm !== term) throw noLeader(this.#life);
-    assertWritable(this.#life);
+    assertWritable(this.#life, body, 'controller');
     const settlement = await core.proposals.submit(this.#encode(body), limits.requestMs);
     switch (settlement.kind) {
       case 'applied':

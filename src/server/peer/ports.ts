@@ -107,14 +107,16 @@ export interface LogStore {
    */
   retire(): Promise<void>;
   /**
-   * Calls `listener` when there is no space for entries (the reserve still covers term, vote and compaction),
-   * and when there is again; immediately if the disk is full now. Replaces the previous listener. With
+   * Calls `listener` at each change, and immediately unless there is free space now. Replaces the previous listener. With
    * undefined, writes that wait for space fail (`DISK_FAILED`).
    */
-  onSpace(listener: ((full: boolean) => void) | undefined): void;
+  onSpace(listener: ((space: Space) => void) | undefined): void;
   stats(): LogStats;
   close(): Promise<void>;
 }
+
+/** `full`: writes still succeed, if necessary with the reserve. `exhausted`: a write waits for space. */
+export type Space = 'free' | 'full' | 'exhausted';
 
 export interface LogStats {
   /** Total size of the segments on disk. */
@@ -239,7 +241,7 @@ export interface Alarm {
   readonly peer: PeerId;
   /**
    * - `corruption`: its disk lost entries; it neither votes nor counts until it is repaired.
-   * - `disk-full`: it accepts no new entries until there is space.
+   * - `disk-full`: it accepts new entries only if the quorum needs it to free space.
    * - `state-differs`: its state differs from the others', and it does not serve.
    * - `disk-stalled`: a write to its log takes too long.
    * - `outdated`: its build cannot read a log entry.

@@ -5,8 +5,10 @@ import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { LevelNeed } from '../../model/command-level.ts';
+import type { CommandBody } from '../../model/command.ts';
 import { firstLevel } from '../../model/level.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
+import { freesSpace, neededFullDisks } from './full-disks.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { countQuorum } from './quorum.ts';
 import { busy } from './writer.ts';
@@ -46,8 +48,10 @@ export function assertLevel(
 }
 
 /** Throws NO_QUORUM while nothing can be committed, or while the states of the peers differ without a majority for one of them. */
-export function assertWritable(life: Lifecycle): void {
-  const why = writeRefusal(life);
+export function assertWritable(life: Lifecycle, body: CommandBody, by: 'user' | 'controller'): void {
+  const mayUseReserve =
+    by === 'user' ? freesSpace(body) : body.kind === 'node.register' || life.core?.isFreeing === true; // F2 of full-disks.ts
+  const why = mayUseReserve ? life.core?.stateCheck.refusesWrites : writeRefusal(life);
   if (why !== undefined) throw why;
 }
 
@@ -58,7 +62,8 @@ export function quorumProblem(life: Lifecycle, isLed: boolean): string | undefin
 }
 
 const writeRefusal = (life: Lifecycle): OrionError | undefined =>
-  life.core?.stateCheck.refusesWrites ?? fullDisksError(life);
+  life.core?.stateCheck.refusesWrites ??
+  fullDisksError(life, 'free up space, such as with `orion stop`, `orion delete` or `orion volume forget`');
 
 /** The error that explains why this peer knows of no leader. */
 export function noLeader({ phase, core, links, alarms, self }: Lifecycle): OrionError {
@@ -97,20 +102,17 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
  * The error for a request that this peer cannot accept now: full disks need a different fix than overload.
  */
 export function tooBusy(life: Lifecycle): OrionError {
-  return fullDisksError(life) ?? busy();
+  return fullDisksError(life, 'free up space by hand') ?? busy();
 }
 
-/**
- * Refuses writes while too many voters have full disks: a leader with space would append entries that never
- * commit.
- */
-function fullDisksError({ core, alarms }: Lifecycle): OrionError | undefined {
-  if (core === undefined || !alarms.isActive('disk-full')) return undefined;
-  const full = alarms.list().filter(({ kind }) => kind === 'disk-full');
-  const names = full.map(({ peer }) => peer);
-  const { need, have } = countQuorum(core.status.configuration, ({ peerId }) => !names.includes(peerId));
-  if (have >= need) return undefined;
-  return new OrionError('NO_QUORUM', `the disks of ${names.join(', ')} are full: free up space on them`);
+function fullDisksError({ core, alarms, links, self }: Lifecycle, hint: string): OrionError | undefined {
+  if (core === undefined) return undefined;
+  const isReached = (storeId: StoreId): boolean =>
+    storeId === self.storeId || links.identity(storeId) !== undefined;
+  const names = neededFullDisks(core.status.configuration, alarms, isReached);
+  if (names.length === 0) return undefined;
+  const disks = names.length === 1 ? `disk of ${names[0]} is` : `disks of ${names.join(', ')} are`;
+  return new OrionError('NO_QUORUM', `the ${disks} full: ${hint}`);
 }
 
 /** Why this peer cannot serve; empty if it can. `isLed`: it had recent contact with a leader. */

@@ -57,11 +57,6 @@ export function identityLost(path: string, why: string): OrionError {
   );
 }
 
-/** Whether an operation failed only because the disk is full. LevelDB reports that only as text. */
-export function isOutOfSpace(error: unknown): boolean {
-  return /No space left on device|ENOSPC|Disk quota exceeded|EDQUOT/.test(messageOf(error));
-}
-
 export function formatTooNew(path: string, found: unknown, known: number): OrionError {
   return new OrionError(
     'FORMAT_TOO_NEW',

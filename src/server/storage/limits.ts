@@ -12,12 +12,16 @@ export const storageLimits = {
   /** Stores whose last run is remembered; the store that connected longest ago is forgotten first. */
   seenRunsMax: 256,
   /**
-   * Below this much free space the log accepts no entries; the rest is reserved for terms, votes and
+   * Below this much free space the log accepts only the entries that free space; the rest is left for terms, votes and
    * compaction.
    */
   diskFullBytes: 64 * MiB,
   /** Free space at which it accepts entries again. */
   diskRoomBytes: 96 * MiB,
+  /** The size of the reserve. A start may need 4 MiB, when LevelDB turns its log into a table. */
+  reserveBytes: 32 * MiB,
+  /** Pieces of the reserve that writes may release between two polls. ZFS frees them only after some seconds. */
+  releasesPerPollMax: 16,
   /** How often a write checks that the log's file is still in place, in milliseconds. */
   logInPlaceMs: 1_000,
   /** A snapshot chunk ends with the row that makes it this large. */

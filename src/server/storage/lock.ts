@@ -4,10 +4,10 @@
 // K1. Nothing is ever written to it. Damaged files in it are recreated, except the one that carries the lock:
 //     a process that locked a new file would not notice the holder of the old one.
 
-import { Level } from 'level';
 import { join } from 'node:path';
 import { OrionError } from '../../lib/errors.ts';
 import { diskFailed } from './faults.ts';
+import { levelEvenIfFull } from './full-level.ts';
 import { nodeDisk } from './node-disk.ts';
 import { causeOf, isDamage } from './state-faults.ts';
 
@@ -20,7 +20,7 @@ const lockName = 'LOCK';
 /** Throws `DIRECTORY_LOCKED` while another process, or another part of this one, holds it; or `DISK_FAILED`. */
 export async function lockDirectory(directory: string): Promise<Lock> {
   const path = join(directory, lockName);
-  const database = new Level(path);
+  const database = levelEvenIfFull(path);
   try {
     await database.open().catch(async (error: unknown) => {
       if (!isDamage(causeOf(error))) throw error;

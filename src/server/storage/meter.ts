@@ -4,19 +4,21 @@
 // M1. A write is repeated only if the disk was full, and from its first byte, over the part that was written.
 //     A failed sync is never repeated.
 
+import { isOutOfSpace } from '../../platform/fs/reserve.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import { isOutOfSpace } from './faults.ts';
 
 export class Meter implements Disk {
   /** Total for all files. */
   bytesWritten = 0;
   /** Of files and of directories; a write through counts as one. */
   syncs = 0;
-  /** Called when a write finds no space. Resolves with true to retry, or with false (the default) to fail. */
-  waitForSpace: () => Promise<boolean> = () => Promise.resolve(false);
+  /** Called when a write finds no space. Resolves with true to retry, or with false to fail. */
+  waitForSpace: () => Promise<boolean>;
   readonly #disk: Disk;
 
-  constructor(disk: Disk) {
+  /** `releaseReserve` serves as `waitForSpace` until that is replaced. */
+  constructor(disk: Disk, releaseReserve = (): boolean => false) {
+    this.waitForSpace = () => Promise.resolve(releaseReserve());
     this.#disk = disk;
   }
 

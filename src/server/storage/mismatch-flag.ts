@@ -6,8 +6,9 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isOutOfSpace } from '../../platform/fs/reserve.ts';
 import type { Disk } from './disk.ts';
-import { diskFailed, diskFull, isOutOfSpace, onDisk } from './faults.ts';
+import { diskFailed, diskFull, onDisk } from './faults.ts';
 
 const fileName = 'differs';
 const text =

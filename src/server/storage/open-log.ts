@@ -3,7 +3,7 @@
 import type { ClusterId, Entry, LogIndex, PersistOperation } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import type { LogStats, LogStore, RestoredLog, StoreIdentity } from '../peer/ports.ts';
+import type { LogStats, LogStore, RestoredLog, Space, StoreIdentity } from '../peer/ports.ts';
 import type { LogFiles } from './log-files.ts';
 import type { Meter } from './meter.ts';
 import type { SpaceWatch } from './space-watch.ts';
@@ -85,7 +85,7 @@ export class OpenLog implements LogStore {
     return this.#superblock.retire();
   }
 
-  onSpace(listener: ((full: boolean) => void) | undefined): void {
+  onSpace(listener: ((space: Space) => void) | undefined): void {
     if (listener === undefined) this.#space.stop();
     else this.#space.start(listener);
   }

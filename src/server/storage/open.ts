@@ -8,14 +8,17 @@ import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { sleep } from '../../lib/until.ts';
 import { oldestLevel } from '../../model/level.ts';
+import { isOutOfSpace, keepReserve, releaseReserve, withReserve } from '../../platform/fs/reserve.ts';
 import type { SavedPlaces } from '../peer/membership/saved-places.ts';
 import type { SeenRuns } from '../peer/membership/seen-runs.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
 import { levelIn } from '../state/row.ts';
 import { createCommandCodec } from './codec.ts';
-import { diskFull, isOutOfSpace, onDisk } from './faults.ts';
+import { diskFull, onDisk } from './faults.ts';
+import { levelEvenIfFull } from './full-level.ts';
 import { storageLimits } from './limits.ts';
 import { lockDirectory } from './lock.ts';
+import { Meter } from './meter.ts';
 import { openMismatchFlag, type OpenMismatchFlag } from './mismatch-flag.ts';
 import { nodeDisk } from './node-disk.ts';
 import { refuseOlderDirectory, refuseOlderLog, refuseOlderState } from './older-data.ts';
@@ -46,8 +49,8 @@ interface StorageOptions {
 }
 
 /**
- * Like {@link openStorage}, but on a full disk it waits until `diskFullBytes` are free. If `signal` aborts
- * first, it throws `DISK_FULL`. An attempt that found no space is equivalent to one interrupted by a power
+ * Like {@link openStorage}, for a peer that runs: it keeps the reserve, and waits for space if that does not suffice. If
+ * `signal` aborts first, it throws `DISK_FULL`. An attempt that found no space is equivalent to one interrupted by a power
  * cut. `onWait` is called once with the reason before the wait, and returns a cleanup function.
  */
 export async function openStorageWhenSpaceIsFree(
@@ -57,22 +60,23 @@ export async function openStorageWhenSpaceIsFree(
     readonly onWait: (reason: string) => Promise<() => Promise<void>>;
   },
 ): Promise<Storage> {
-  const { directory, logger, signal, onWait } = options;
+  const { directory, logger, clock, signal, onWait } = options;
   let onOver: (() => Promise<void>) | undefined;
   try {
     for (;;) {
       try {
-        return await openStorage(options);
+        const storage = await openStorage(options);
+        const endReserve = keepReserve(directory, storageLimits.reserveBytes);
+        return { ...storage, close: () => endReserve().then(() => storage.close()) };
       } catch (error) {
         if (!isOutOfSpace(error)) throw error;
         const full = diskFull(`opening ${directory}`, causeOf(error));
         if (signal.aborted) throw full;
-        onOver ??= await onWait(full.message);
-        logger?.(
-          { directory, needs: storageLimits.diskFullBytes, error: messageOf(causeOf(error)) },
-          waiting,
-        );
-        await waitForFreeSpace(options);
+        if (onOver === undefined) {
+          onOver = await onWait(full.message);
+          logger?.({ directory, error: messageOf(causeOf(error)) }, waiting);
+        }
+        await sleep(limits.diskLookMs, { clock });
         if (signal.aborted) throw full;
       }
     }
@@ -83,20 +87,6 @@ export async function openStorageWhenSpaceIsFree(
 
 const waiting = 'the disk is full: this peer will start as soon as there is free space';
 
-/** Resolves once there is space, once the free space cannot be read, or soon after `signal` aborts. */
-async function waitForFreeSpace(options: {
-  readonly directory: string;
-  readonly clock: Pick<Clock, 'after'>;
-  readonly signal: AbortSignal;
-}): Promise<void> {
-  const { directory, clock, signal } = options;
-  while (!signal.aborted) {
-    await sleep(limits.diskLookMs, { clock });
-    const free = await nodeDisk.freeBytes(directory).catch(() => Number.POSITIVE_INFINITY);
-    if (free >= storageLimits.diskFullBytes) return;
-  }
-}
-
 /**
  * Opens the data directory of a peer, creating it and its parents (for the owner only) if necessary. Throws
  * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `FORMAT_TOO_OLD`, `LOG_CORRUPT`, `CONFIG_INVALID` or `DISK_FAILED`.
@@ -105,28 +95,35 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const { directory, peerId, logger, isMigration = false } = options;
   await onDisk(`creating ${directory}`, () => nodeDisk.makeDirectory(directory));
   if (!isMigration) await refuseOlderDirectory(directory);
-  const lock = await lockDirectory(directory);
+  const lock = await withReserve(directory, () => lockDirectory(directory));
   const opened: { close(): Promise<void> }[] = [{ close: () => lock.release() }];
   const close = async (): Promise<void> => {
     for (let part = opened.pop(); part !== undefined; part = opened.pop()) await part.close();
   };
   try {
     const logging = logger === undefined ? {} : { logger };
-    const state = await openStateStore({ directory: join(directory, 'state'), ...logging });
+    const release = (): boolean => releaseReserve(directory);
+    const disk = new Meter(nodeDisk, release);
+    const state = await withReserve(directory, () =>
+      openStateStore({ directory: join(directory, 'state'), disk, levelAt: levelEvenIfFull, ...logging }),
+    );
     opened.push(state);
     const loaded = await state.load();
     if (!isMigration && loaded.snapshot !== undefined) refuseOlderState(directory, levelIn(loaded.rows));
-    const log = await openSegmentLog({
-      directory,
-      disk: nodeDisk,
-      peerId,
-      random: (bytes) => crypto.getRandomValues(new Uint8Array(bytes)),
-      tailBytes: limits.logTailBytesMax,
-      clock: systemClock,
-      state: loaded,
-      floor: isMigration ? undefined : oldestLevel,
-      ...logging,
-    });
+    const log = await withReserve(directory, () =>
+      openSegmentLog({
+        directory,
+        disk: nodeDisk,
+        peerId,
+        random: (bytes) => crypto.getRandomValues(new Uint8Array(bytes)),
+        tailBytes: limits.logTailBytesMax,
+        clock: systemClock,
+        state: loaded,
+        floor: isMigration ? undefined : oldestLevel,
+        releaseReserve: release,
+        ...logging,
+      }),
+    );
     opened.push(log);
     if (loaded.snapshot === undefined) refuseOlderLog(directory, { ...log.restored, baseIndex: log.base });
     const seenRuns = await openSeenRuns({ directory, disk: nodeDisk, ...logging });

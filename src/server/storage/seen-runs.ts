@@ -7,9 +7,10 @@
 import { join } from 'node:path';
 import { asStoreId, type StoreId } from '../../../raft/types.ts';
 import type { Log } from '../../lib/log.ts';
+import { isOutOfSpace } from '../../platform/fs/reserve.ts';
 import type { SeenRun, SeenRuns } from '../peer/membership/seen-runs.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
-import { diskFailed, diskFull, formatTooNew, isOutOfSpace, onDisk } from './faults.ts';
+import { diskFailed, diskFull, formatTooNew, onDisk } from './faults.ts';
 import { frame, unframe } from './frame.ts';
 import { storageLimits } from './limits.ts';
 

@@ -46,6 +46,8 @@ export interface SegmentLogOptions {
   readonly state?: StatePosition | undefined;
   /** The lowest feature level whose entries can be applied (L6). By default, no entries are cut. */
   readonly floor?: number | undefined;
+  /** Frees a piece of the reserve, or returns false. By default, there is none. */
+  readonly releaseReserve?: () => boolean;
   /** Logs lost entries. */
   readonly logger?: Log;
   /** Default {@link limits.segmentBytesMax}. */
@@ -57,8 +59,8 @@ export interface SegmentLogOptions {
  * unreadable), `FORMAT_TOO_NEW`, `CONFIG_INVALID` (the directory of another peer) or `DISK_FAILED`.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<LogStore> {
-  const { peerId, random, clock, floor, logger } = options;
-  const disk = new Meter(options.disk);
+  const { peerId, random, clock, floor, logger, releaseReserve = () => false } = options;
+  const disk = new Meter(options.disk, releaseReserve);
   const directory = join(options.directory, 'log');
   const names = await onDisk(`opening ${directory}`, async () => {
     await disk.makeDirectory(directory);
@@ -111,7 +113,7 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     configurations: index.configurations,
     impaired: superblock.impaired,
   };
-  const space = new SpaceWatch({ disk, directory, clock });
+  const space = new SpaceWatch({ disk, directory, clock, releaseReserve });
   disk.waitForSpace = () => space.waitForSpace();
   return new OpenLog({ restored, superblock, files, meter: disk, space });
 }

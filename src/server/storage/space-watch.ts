@@ -1,34 +1,39 @@
 // Watches the free space for entries. A full disk must be detected before a write fails, because that stops
 // the peer.
-// A1. The disk is full from below `diskFullBytes` until `diskRoomBytes` are free again. The remainder is a
-//     reserve for terms, votes, compaction and writes already in flight.
+// A1. The disk is full from below `diskFullBytes` until `diskRoomBytes` are free again. The remainder is
+//     for terms, votes, compaction and writes already in flight.
 // A2. The disk is polled every `diskLookMs`, because other programs also fill it, and as soon as the writes
-//     since the last poll may have reached the reserve.
-// A3. Other programs may use up the reserve. A write that then finds no space reports it, and is retried at
-//     each poll for as long as there is a listener. The peer acknowledges nothing meanwhile, and resumes when
-//     there is space.
+//     since the last poll may have reached that limit.
+// A3. Other programs may use up the remainder. A write that then finds no space is retried with a piece of the
+//     reserve (src/platform/fs/reserve.ts).
+// A4. Without one, the disk is exhausted, and the write is retried at each poll for as long as there is a
+//     listener. The peer acknowledges nothing meanwhile, and resumes when there is space.
 
 import { raftDefaults } from '../../../raft/config.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Space } from '../peer/ports.ts';
 import { storageLimits } from './limits.ts';
 import type { Meter } from './meter.ts';
 
 assert(
   raftDefaults.uncommittedBytesMax * 2 <= storageLimits.diskFullBytes,
-  'the reserve holds what a leader may have in flight',
+  'the remainder holds what a leader may have in flight',
 );
 
 export class SpaceWatch {
   readonly #disk: Meter;
   readonly #directory: string;
   readonly #clock: Pick<Clock, 'after'>;
-  #listener: ((full: boolean) => void) | undefined;
+  readonly #releaseReserve: () => boolean;
+  #listener: ((space: Space) => void) | undefined;
   #free: number | undefined;
   /** Bytes written at the time of the last poll. */
   #writtenBefore = 0;
-  #isFull = false;
+  #space: Space = 'free';
+  /** Pieces of the reserve that were released since the last poll. */
+  #releases = 0;
   #isPolling = false;
   /** Writes that found no space; each is called with whether to retry. */
   #waiting: ((again: boolean) => void)[] = [];
@@ -38,10 +43,13 @@ export class SpaceWatch {
     readonly disk: Meter;
     readonly directory: string;
     readonly clock: Pick<Clock, 'after'>;
+    /** Frees a piece, or returns false. */
+    readonly releaseReserve: () => boolean;
   }) {
     this.#disk = options.disk;
     this.#directory = options.directory;
     this.#clock = options.clock;
+    this.#releaseReserve = options.releaseReserve;
   }
 
   /** Free bytes at the last poll; undefined before the first. */
@@ -53,39 +61,46 @@ export class SpaceWatch {
    * Replaces the listener, which is called on each change. Until its first call, it may assume that there is
    * space.
    */
-  start(listener: (full: boolean) => void): void {
+  start(listener: (space: Space) => void): void {
     this.#cancelPoll();
     this.#listener = listener;
-    if (this.#isFull) listener(true);
+    if (this.#space !== 'free') listener(this.#space);
     this.#pollAgain();
   }
 
   /** Something was written. */
   onWritten(): void {
-    if (this.#free === undefined || this.#isFull) return;
+    if (this.#free === undefined || this.#space !== 'free') return;
     const left = this.#free - (this.#disk.bytesWritten - this.#writtenBefore);
     if (left < storageLimits.diskFullBytes) void this.#poll();
   }
 
-  /** A3. Resolves with true at the next poll, or with false once there is no listener. */
+  /** A3, A4. Resolves with true when the write is to be retried, or with false once there is no listener. */
   waitForSpace(): Promise<boolean> {
     if (this.#listener === undefined) return Promise.resolve(false);
-    this.#notify(true);
+    if (this.#releases < storageLimits.releasesPerPollMax) {
+      const isReleased = this.#releaseReserve();
+      this.#releases += 1;
+      this.#notify(isReleased ? 'full' : 'exhausted');
+      if (isReleased) return Promise.resolve(true);
+    }
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   stop(): void {
     this.#listener = undefined;
     this.#cancelPoll();
-    this.#release(false);
+    this.#resume(false);
   }
 
-  #release(again: boolean): void {
+  #resume(again: boolean): void {
     for (const resolve of this.#waiting.splice(0)) resolve(again);
   }
 
   #pollAgain(): void {
-    this.#release(true);
+    if (this.#space === 'exhausted' && this.#waiting.length === 0) this.#notify('full');
+    this.#releases = 0;
+    this.#resume(true);
     this.#cancelPoll = this.#clock.after(limits.diskLookMs, () => this.#pollAgain(), 'periodic');
     void this.#poll();
   }
@@ -102,13 +117,14 @@ export class SpaceWatch {
     } finally {
       this.#isPolling = false;
     }
-    const isFull = this.#free < (this.#isFull ? storageLimits.diskRoomBytes : storageLimits.diskFullBytes);
-    this.#notify(isFull);
+    const { diskFullBytes, diskRoomBytes } = storageLimits;
+    if (this.#free >= diskRoomBytes && this.#waiting.length === 0) this.#notify('free');
+    else if (this.#free < diskFullBytes && this.#space === 'free') this.#notify('full');
   }
 
-  #notify(isFull: boolean): void {
-    if (isFull === this.#isFull) return;
-    this.#isFull = isFull;
-    this.#listener?.(isFull);
+  #notify(space: Space): void {
+    if (space === this.#space) return;
+    this.#space = space;
+    this.#listener?.(space);
   }
 }

@@ -5,7 +5,8 @@
 // a missing file, and a position outside a file.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { diskFailed, diskFull, isOutOfSpace } from './faults.ts';
+import { isOutOfSpace } from '../../platform/fs/reserve.ts';
+import { diskFailed, diskFull } from './faults.ts';
 
 /** The files of a state do not hold what was written to them. Never leaves src/server/storage. */
 export class StateDamaged extends Error {

@@ -106,7 +106,7 @@ class WatchedLog implements LogStore {
     if (this.base > base) this.#watch.cut();
   }
 
-  onSpace(listener: ((full: boolean) => void) | undefined): void {
+  onSpace(listener: Parameters<LogStore['onSpace']>[0]): void {
     this.#log.onSpace(listener);
   }
 
