@@ -20,6 +20,7 @@ import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { adoptionLock, exclusively } from '../../machine-lock.ts';
+import { LiveLines } from '../../output/live-lines.ts';
 import { ImportingCommand, type ImportRequest } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
 import { settledApp } from '../services/protect/progress.ts';
@@ -234,19 +235,34 @@ export class AdoptCommand extends ImportingCommand {
       const plan = planAdoption(all, { ...machine, refusals });
       if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return plan;
       const known = refusals.size;
-      for (const { subject, item, neighbours } of plan.steps) {
+      const checked = plan.steps
+        .filter(({ subject, item }) => item.action === 'adopt' && !item.isReplaced && !subject.isBegun)
         // The cluster would refuse the ports of a proxy while it has the routes that give way to it.
-        if (
-          item.action === 'leave' ||
-          item.isReplaced ||
-          subject.isBegun ||
-          imitationsOf(subject.name).length > 0
-        )
-          continue;
-        const reasons = await refusalsOf(subject, neighbours, this.#rehearsal(node, hosts));
-        if (reasons.length > 0) refusals.set(subject, reasons);
-      }
+        .filter(({ subject }) => imitationsOf(subject.name).length === 0);
+      await this.#counting('checking', async (count) => {
+        for (const [at, { subject, neighbours }] of checked.entries()) {
+          count(at, checked.length);
+          const reasons = await refusalsOf(subject, neighbours, this.#rehearsal(node, hosts));
+          if (reasons.length > 0) refusals.set(subject, reasons);
+        }
+      });
       if (refusals.size === known) return plan;
+    }
+  }
+
+  /** Shows on a terminal how many projects `work` has done. */
+  async #counting<T>(
+    verb: string,
+    work: (count: (done: number, all: number) => void) => Promise<T>,
+  ): Promise<T> {
+    const { stderr } = this.context;
+    const lines = isTerminal(stderr) ? new LiveLines(stderr) : undefined;
+    try {
+      return await work((done, all) =>
+        lines?.show([{ key: verb, text: `${verb} project ${done + 1} of ${all}` }]),
+      );
+    } finally {
+      lines?.show([]);
     }
   }
 
@@ -396,7 +412,9 @@ export class AdoptCommand extends ImportingCommand {
     const onNode =
       cluster === assumedCluster || localNode === undefined ? undefined : imagesOn(this.client(), localNode);
     try {
-      return await readProjects(this.#engine, this.context.env, onNode);
+      return await this.#counting('reading', (count) =>
+        readProjects(this.#engine, this.context.env, onNode, count),
+      );
     } catch (error) {
       if (isOrionError(error)) throw error;
       throw new OrionError(
