@@ -150,6 +150,54 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       );
     });
 
+    test('a start after Compose has run again copies each kind of data again, unless the app has worked', async () => {
+      const defineWith = (more: object): void =>
+        define(
+          'wiki',
+          ['db:/db', '/cache', './files:/files'],
+          { image: withVolume, network_mode: 'none', ...more },
+          { volumes: { db: {} } },
+        );
+      const files = '/db/a /cache/a /files/a /uploads/a';
+      const writeUnderCompose = async (text: string): Promise<void> => {
+        await compose('wiki', 'up', '-d');
+        await compose(
+          'wiki',
+          'exec',
+          '-T',
+          'web',
+          'sh',
+          '-c',
+          `for f in ${files}; do echo ${text} > $f; done`,
+        );
+        await compose('wiki', 'stop');
+      };
+      const deleteApp = async (): Promise<void> => {
+        await outputOf(lab.orion('delete', 'app', 'wiki', '--yes'));
+        await lab.cluster.until(
+          'its containers are gone',
+          () =>
+            lab.node.engine
+              .cli('ps', '-a', '--format={{.Labels}}', '--filter=name=wiki')
+              .includes('orion.') === false,
+        );
+      };
+      defineWith({ healthcheck: { test: 'false', interval: '1s' } });
+      await writeUnderCompose('monday');
+      await expectRefusal('wiki', /copied into the volume/, '--timeout=3s');
+      await deleteApp();
+
+      defineWith({});
+      await writeUnderCompose('tuesday');
+      await start('wiki');
+      expect(await inApp('wiki', `cat ${files}`)).toBe('tuesday\n'.repeat(4));
+      expect(await outputOf(lab.orion('volume', 'history', 'wiki-db'))).toContain('superseded');
+
+      await deleteApp();
+      await writeUnderCompose('wednesday');
+      await expectRefusal('wiki', /wiki_db on \S+ has changed since[^]*orion volume import wiki-db/, '--yes');
+    });
+
     /** A project that has written to a named volume and to a directory under Compose. */
     async function usedProject(name: string): Promise<void> {
       define(name, ['db:/db', './files:/files'], { network_mode: 'none' }, { volumes: { db: {} } });

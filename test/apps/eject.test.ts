@@ -265,7 +265,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     await orion('apply', '-f', 'orion.yaml', '--wait');
     const [notes, written] = await ejectShop(other, 'written');
     expect(notes).toContain('shop-web differs from its file');
-    expect(written).toContain('stop_grace_period: 1s');
+    expect(written).toContain('stop_grace_period: "1s"');
 
     await orion('delete', 'app', 'shop', '--yes');
     expect(await orion('get', 'settings')).not.toContain('pasted-compose-shop');

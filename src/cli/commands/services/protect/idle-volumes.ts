@@ -83,6 +83,10 @@ function idleOf(
   volumes: readonly Volume[],
 ): readonly Idle[] {
   const { name: app, data } = draft;
+  const mounted = new Set([
+    ...data.volumes,
+    ...data.composeServices.flatMap(({ anonymous }) => Array.from(anonymous.values())),
+  ]);
   const moved = movedPaths(pathsOf(volumes, app), data.converted, localNode);
   return volumes.flatMap(
     ({ metadata: { name }, spec: { disk }, status: { original, usedBy } }): Idle | [] => {
@@ -90,7 +94,7 @@ function idleOf(
       // In the plan of an adoption, the app that owns it has yet to fill it again.
       if (stopped !== undefined && original.app !== app) return [];
       const isOfImage = data.isNew && draft.services.some((one) => one.name === original.fromImage?.service);
-      if (!isOfImage && !data.volumes.has(name)) return [];
+      if (!isOfImage && !mounted.has(name)) return [];
       const { source: first } = original;
       const sources = home.node === original.node ? home.anonymous.sources : undefined;
       const source =
