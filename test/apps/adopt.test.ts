@@ -184,7 +184,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
 
     test('a project that no client has reached returns to Compose', async () => {
       const directory = await up('never', { web: { ...serving(8102), healthcheck }, a: side });
-      const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=5s', directory);
+      const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=10s', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('not adopted, and as before: never')]);
       expect(['never-web-1', 'never-a-1'].map(stateOf)).toEqual(['running always', 'running always']);
       expect(await rowsAt(8102)).toBe('never');

@@ -7,7 +7,7 @@ import { hasLan } from '../../../model/network/lan.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { joinsEngine } from '../../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { sharesPorts } from '../../../model/services/container-options.ts';
+import { joinedServiceOf, sharesPorts } from '../../../model/services/container-options.ts';
 import { isReady } from '../../../model/services/replica.ts';
 import { observe, type Objects } from '../inspect/observe.ts';
 
@@ -17,10 +17,13 @@ const replicasOf = ({ metadata }: Service, objects: Objects): readonly Assignmen
 const servicesOf = (app: string, objects: Objects): readonly Service[] =>
   objects.of('Service').filter((one) => appNameOf(one) === app);
 
-/** An app that is being adopted gets clients only once it is ready, except on the networks of the host, a LAN, the engine and another container. */
+/** An app that is being adopted gets clients only once it is ready, except on the networks of the host, a LAN, the engine and another app. */
 function isOpen(service: Service, objects: Objects): boolean {
   const { metadata, spec } = service;
   const replicas = replicasOf(service, objects);
+  const owner = objects.get('Service', joinedServiceOf(spec.container?.network) ?? '');
+  // Clients reach it only through that service.
+  if (owner !== undefined && appNameOf(owner) === appNameOf(service)) return false;
   if (sharesPorts(spec) || joinsEngine(spec) || hasLan(spec)) return replicas.length > 0;
   const isServed =
     spec.networks !== undefined ||
