@@ -11,6 +11,7 @@ import { assertNoGap, markedRootOf, partsOf } from './branch-marks.ts';
 import { poolPathOfEntry, renameInPool } from './pool-renames.ts';
 import { extendTo, failureToList, poolPathOf, statOn, syncOnBranches } from './pools.ts';
 import { traitsOf } from './traits.ts';
+import { commitTransactions } from './zfs.ts';
 
 /** Makes all that was written to the file system of `path` durable. */
 export async function syncFileSystem(path: string, signal?: AbortSignal): Promise<void> {
@@ -18,8 +19,9 @@ export async function syncFileSystem(path: string, signal?: AbortSignal): Promis
     const { error } = await tryRun(['sync', ...args], { ...bulkTool, signal });
     if (error !== undefined) throw new Error(error.reason, { cause: error });
   };
+  const { isZfs, passesSyncs, branches = [] } = traitsOf(path);
+  if (isZfs) await commitTransactions(fs.statSync(path).isDirectory() ? path : dirname(path), signal);
   await sync('-f', path);
-  const { passesSyncs, branches = [] } = traitsOf(path);
   if (passesSyncs) return;
   if (branches.length === 0) return sync(); // Its server may write to any disk.
   const root = markedRootOf(path);

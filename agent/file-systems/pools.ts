@@ -12,6 +12,7 @@ import { isErrno, isInconclusive, messageOf } from '../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { fileSystemOf, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { poolType, readBranches } from '../../src/platform/fs/pool-mounts.ts';
+import { birthTimeOf } from './birth-times.ts';
 
 /** Undefined unless `path` is on mergerfs. Empty if that does not reveal them, or if this process cannot reach them. */
 export function findBranches(path: fs.PathLike): readonly string[] | undefined {
@@ -83,7 +84,7 @@ export function statOn(branch: string, path: PoolPath): fs.BigIntStats | undefin
 /** Identifies the file that a branch has at `path`, also after a reboot. */
 export function fileIdOn(branch: string, path: PoolPath): string | undefined {
   const stats = statOn(branch, path);
-  return stats && `${stats.ino}.${stats.birthtimeNs}`;
+  return stats && `${stats.ino}.${birthTimeOf(onBranch(branch, path).toString(), stats)}`;
 }
 
 /** Creates `directory` on `branch` as another branch has it. With a policy such as `epmfs`, the pool does not do that itself. */

@@ -17,6 +17,8 @@ export interface Traits {
   /** Whether it can store the changes of an overlay. */
   readonly holdsOverlays: boolean;
   readonly hasSubvolumes: boolean;
+  /** A sync of single files does not preserve them exactly (zfs.ts). */
+  readonly isZfs: boolean;
   /** Of a mergerfs pool. Empty if they are unknown. */
   readonly branches: readonly string[] | undefined;
 }
@@ -63,6 +65,8 @@ export function hasReflinks(scratch: string): boolean {
     fs.copyFileSync(probe, `${probe}.clone`, fs.constants.COPYFILE_FICLONE_FORCE);
     return (found.hasReflinks = true);
   } catch (error) {
+    // ZFS looks at the blocks only if it can clone, and has not committed these yet.
+    if (found.isZfs && isErrno(error, 'EAGAIN')) return (found.hasReflinks = true);
     if (isInconclusive(error)) throw error;
     if (isErrno(error, 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'ENOTTY')) found.hasReflinks = false;
     return false;
@@ -81,6 +85,7 @@ function find(path: fs.PathLike): Found {
     reportsChanges: localTypes.has(type),
     holdsOverlays: localTypes.has(type),
     hasSubvolumes: type === types.btrfs,
+    isZfs: type === types.zfs,
     branches: isFuse ? findBranches(path) : undefined,
     signature,
     untilMs: isFuse ? performance.now() + poolMs : Infinity,

@@ -7,6 +7,7 @@ import type { Resources } from '../../src/model/objects.ts';
 import { machineAddresses } from '../../src/platform/discovery/machine-addresses.ts';
 import { isSharedHere } from '../../src/platform/net/interfaces.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
+import { availableMemory } from './available-memory.ts';
 
 /**
  * The address at which other machines reach this one: the local address of the connection to the leader. If that is loopback
@@ -38,7 +39,7 @@ export function createLoadMeter(readStat = (): string => readOr('/proc/stat')): 
     const total = now.total - last.total;
     if (total > 0) cpu = ((now.busy - last.busy) / total) * now.cores;
     last = now;
-    return { cpu: Math.max(0, Math.round(cpu * 1_000) / 1_000), memory: memoryInUse() };
+    return { cpu: Math.max(0, Math.round(cpu * 1_000) / 1_000), memory: os.totalmem() - availableMemory() };
   };
 }
 
@@ -59,10 +60,4 @@ function cpuTimes(stat: string): Readonly<Record<'busy' | 'total' | 'cores', num
 function parseTimes(line: string): os.CpuInfo['times'] {
   const [, user = 0, nice = 0, sys = 0, idle = 0, , irq = 0] = line.split(' ').map(Number);
   return { user, nice, sys, idle, irq };
-}
-
-/** Reclaimable caches count as free, if the kernel reports them. */
-function memoryInUse(): number {
-  const available = /^MemAvailable:\s+(\d+) kB$/m.exec(readOr('/proc/meminfo'))?.[1];
-  return os.totalmem() - (available === undefined ? os.freemem() : Number(available) * 1_024);
 }

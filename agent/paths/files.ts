@@ -3,6 +3,7 @@
 import * as fs from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isErrno } from '../../src/lib/errors.ts';
+import { showsSnapshots } from '../../src/platform/fs/zfs-snapshots.ts';
 import { awaitedMountOf } from '../mounts/expected-mounts.ts';
 import type { Location } from './locate.ts';
 
@@ -22,7 +23,8 @@ export async function identifyFiles(path: string, location: Location): Promise<s
 /** A directory that this agent may not read belongs to a program that has used it. */
 async function hasEntries(directory: string): Promise<boolean> {
   try {
-    for await (const { name } of await fs.opendir(directory)) if (name !== 'lost+found') return true;
+    for await (const { name } of await fs.opendir(directory))
+      if (name !== 'lost+found' && !showsSnapshots(directory, name)) return true;
     return false;
   } catch (error) {
     if (isErrno(error, 'EACCES')) return true;

@@ -1,14 +1,15 @@
 // Keeps a trial from taking the memory that live replicas need.
 
-import { freemem, totalmem } from 'node:os';
+import { totalmem } from 'node:os';
 import { mebibytes } from '../../src/model/quantity.ts';
+import { availableMemory } from '../fingerprint/available-memory.ts';
 
 const pollMs = 250;
 /** The available memory that a trial leaves: this share of the machine's, up to `reserveBytesMax`. */
 const reserveShare = 0.05;
 const reserveBytesMax = 256 * 2 ** 20;
 
-const spareBytes = (): number => freemem() - Math.min(reserveBytesMax, totalmem() * reserveShare);
+const spareBytes = (): number => availableMemory() - Math.min(reserveBytesMax, totalmem() * reserveShare);
 
 /** Throws unless `reservedBytes` are available. The signal of `work` aborts when the node runs short of memory. */
 export async function withinMemory<Result>(

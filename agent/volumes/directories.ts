@@ -20,6 +20,7 @@ import { dirname, join } from 'node:path';
 import { isInconclusive } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
+import { showsSnapshots } from '../../src/platform/fs/zfs-snapshots.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { rename, syncDirectory, writeFile } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
@@ -227,10 +228,13 @@ export const entriesIn = (path: string): string[] => unlessUnreadable(() => fs.r
 export const isDirectory = (path: string): boolean =>
   fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-export function isEmpty(path: string): boolean {
+/** `ignored`: the name of an entry that does not count. */
+export function isEmpty(path: string, ignored?: string): boolean {
   const directory = fs.opendirSync(path);
   try {
-    return directory.readSync() === null;
+    for (let entry = directory.readSync(); entry !== null; entry = directory.readSync())
+      if (entry.name !== ignored && !showsSnapshots(path, entry.name)) return false;
+    return true;
   } finally {
     directory.closeSync();
   }

@@ -172,3 +172,13 @@ test.each<[string, Partial<Sight>, boolean | undefined, boolean]>([
 ])('%s', (_, change, hasFiles, isHeldBack) => {
   expect(findReplaced([seen], [{ ...seen, ...change }], () => hasFiles) !== undefined).toBe(isHeldBack);
 });
+
+test('a directory whose time of birth was not recorded is held back only if it lacks its files', () => {
+  const isHeldBack = (found: Sight, hasFiles?: boolean): boolean =>
+    findReplaced([{ ...seen, birth: '0' }], [found], () => hasFiles) !== undefined;
+  expect([isHeldBack(seen), isHeldBack(seen, false), isHeldBack({ ...seen, isFilled: false })]).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});

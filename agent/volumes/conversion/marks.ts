@@ -13,6 +13,8 @@ import { hash128 } from '../../../src/lib/hash.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { Former, Recognised } from '../../../src/model/volumes/conversion-schema.ts';
 import type { OriginalMarks } from '../../../src/model/volumes/status-schema.ts';
+import { showsSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
+import { birthTimeOf } from '../../file-systems/birth-times.ts';
 
 const entriesMax = 20_000;
 /** The beginnings of so many files are read. */
@@ -30,8 +32,9 @@ function attempt<T>(read: () => T): T | undefined {
 
 /** The time of birth tells a reused inode apart, and the node a cloned disk. */
 export function inodeMarkOf(node: string, path: string): string | undefined {
-  const { ino, birthtimeNs = 0n } = attempt(() => fs.statSync(path, { bigint: true })) ?? {};
-  return birthtimeNs === 0n ? undefined : hash128(`${node} ${ino} ${birthtimeNs}`);
+  const stats = attempt(() => fs.statSync(path, { bigint: true }));
+  const birthNs = stats === undefined ? 0n : birthTimeOf(path, stats);
+  return birthNs === 0n ? undefined : hash128(`${node} ${stats?.ino} ${birthNs}`);
 }
 
 function sampleOf(path: string): string {
@@ -55,7 +58,9 @@ function digestsOf(root: string): Pick<OriginalMarks, 'content' | 'times'> {
     const stats = attempt(() => fs.lstatSync(path));
     if (stats?.isFile() === true && stats.size > 0) files.push({ path, stats });
     if (stats?.isDirectory() !== true || stats.dev !== device || paths.length === entriesMax) continue;
-    const names = (attempt(() => fs.readdirSync(path)) ?? []).toSorted();
+    const names = (
+      attempt(() => fs.readdirSync(path).filter((name) => !showsSnapshots(path, name))) ?? []
+    ).toSorted();
     paths.push(...names.slice(0, entriesMax - paths.length).map((name) => join(path, name)));
   }
   if (files.length === 0) return {};

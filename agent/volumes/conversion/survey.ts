@@ -8,6 +8,7 @@ import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { Finding, SurveyBody } from '../../../src/model/volumes/conversion-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';
+import { unlessSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { bulkTool, quickTool, run, tryRun } from '../../../src/platform/process/run.ts';
 import type { BodyOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
 import type { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
@@ -209,7 +210,18 @@ function assertNoLinks(root: string, realRoot: string, inner: readonly string[])
 /** The first file that has changed since `time`, or else the first directory. */
 async function findEdit(path: string, time: string, options: Parameters<typeof run>[1]): Promise<Edit> {
   for (const type of ['f', 'd']) {
-    const command = ['find', path, '-xdev', '-type', type, '-newerct', time, '-print0', '-quit'];
+    const command = [
+      'find',
+      path,
+      '-xdev',
+      ...unlessSnapshots,
+      '-type',
+      type,
+      '-newerct',
+      time,
+      '-print0',
+      '-quit',
+    ];
     const found = await run(command, options);
     if (found !== '') return { edited: found.slice(0, -1) };
   }

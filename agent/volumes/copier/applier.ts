@@ -8,6 +8,7 @@ import * as fs from 'node:fs';
 import { assert, present, unreachable } from '../../../src/lib/assert.ts';
 import { isErrno } from '../../../src/lib/errors.ts';
 import { link, syncFileSystem } from '../../file-systems/operations.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
@@ -106,7 +107,8 @@ class Applier {
   async finish(root: string): Promise<void> {
     await this.#finishUpTo('');
     await writeAttributes(this.#tree, this.#withoutAttributes, this.#work);
-    if (this.#unsynced.length > copierLimits.fileSyncsMax) await syncFileSystem(root, this.#work.signal);
+    if (this.#unsynced.length > copierLimits.fileSyncsMax || traitsOf(root).isZfs)
+      await syncFileSystem(root, this.#work.signal);
     else for (const path of this.#unsynced) await syncFile(this.#tree.at(path));
   }
 
@@ -127,6 +129,9 @@ class Applier {
   }
 
   async #finishUpTo(path: string): Promise<void> {
+    // After its last write, which ZFS may replay with a larger size (../../file-systems/zfs.ts).
+    if (this.#file !== undefined)
+      fs.ftruncateSync(this.#file, present(this.#unfinished.at(-1), 'an open file is unfinished').size);
     this.closeFile();
     for (let last = this.#unfinished.at(-1); last !== undefined; last = this.#unfinished.at(-1)) {
       if (isBelow(path, last.path)) break;
@@ -146,7 +151,6 @@ class Applier {
       if (!isRoot()) fs.chmodSync(name, stats.mode | 0o700);
       if (entry.kind === 'file') this.#file = fs.openSync(name, O_WRONLY | O_NOFOLLOW);
     }
-    if (this.#file !== undefined) fs.ftruncateSync(this.#file, entry.size);
     this.#unfinished.push(entry);
   }
 

@@ -15,6 +15,7 @@ import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
 import { Hasher } from './blocks.ts';
+import { cloneFile, CloneRefused } from './clones.ts';
 import { encodeEntry, type Entry, isUnread, quotePath } from './entry.ts';
 import { writeFrames } from './frames.ts';
 import { batchesIn, type Summary } from './index-file.ts';
@@ -24,7 +25,7 @@ import { allEntries, type Scan, scanEntries, visitChangedFiles } from './scan.ts
 import { spoolFile, SpoolReader } from './spool.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
 import type { Batches } from './tracking/selection.ts';
-import { handlePath, Tree } from './tree.ts';
+import { Tree } from './tree.ts';
 
 export type CaptureMethod = Exclude<CopyMethod, 'quiet'>;
 
@@ -37,9 +38,6 @@ export interface MethodOptions extends Omit<PassOptions, 'targets'> {
 
 /** Runs after the pause. Each target must have the previous index. */
 export type Delivery = (targets: PassOptions['targets']) => Promise<Summary>;
-
-/** The file system has refused a snapshot or a reflink, as btrfs does for files without copy-on-write. */
-export class CloneRefused extends Error {}
 
 export const captureMethods: Record<CaptureMethod, (options: MethodOptions) => Promise<Delivery>> = {
   snapshot: takeSnapshot,
@@ -124,26 +122,17 @@ async function listEntries(
 }
 
 async function cloneChangedFiles(options: MethodOptions): Promise<Delivery> {
-  const { place } = options;
+  const { place, work } = options;
   let [cloned, opened] = [0, 0];
   fs.mkdirSync(place);
-  const batches = await listEntries(options, (_, file) => cloneFile(file, join(place, String(cloned++))));
+  const batches = await listEntries(options, (_, file) =>
+    cloneFile(file, join(place, String(cloned++)), place, work),
+  );
   const open = (entry: Entry): number => {
     assert(isUnread(entry), 'the pass opens exactly the unread files, in order');
     return fs.openSync(join(place, String(opened++)), 'r');
   };
   return (targets) => runPass({ batches, open }, { ...options, targets });
-}
-
-/** Gives `to` the content of `file` without copying it, and closes `file`. */
-export function cloneFile(file: number, to: string): void {
-  try {
-    fs.copyFileSync(handlePath(file), to, fs.constants.COPYFILE_FICLONE_FORCE);
-  } catch (error) {
-    throw new CloneRefused(messageOf(error));
-  } finally {
-    fs.closeSync(file);
-  }
 }
 
 async function spoolChangedBlocks(options: MethodOptions): Promise<Delivery> {

@@ -31,12 +31,12 @@ import { clockReading, uptimeWithin } from '../clocks.ts';
 import {
   type Choice,
   chooseCaptureMethod,
-  CloneRefused,
   type Delivery,
   type PauseLengths,
   captureMethods,
 } from './capture-methods.ts';
 import { type Change, diskBytesFor } from './changes.ts';
+import { CloneRefused } from './clones.ts';
 import type { Target } from './differ.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';

@@ -13,6 +13,7 @@ import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { newKey } from './blocks.ts';
 import { fsync, syncFile } from './frames.ts';
@@ -109,10 +110,10 @@ export async function syncLedger(directory: string, ledger: Ledger, data: string
 
 /**
  * Syncs the files whose data may still be in the page cache, and spares the other services a sync of their file system.
- * False if they are too many, or if one has lost its name.
+ * False if they are too many, if one has lost its name, and on ZFS, whose replay of these syncs could change their sizes.
  */
 async function syncRecentFiles(data: string, { file, entries, scanStart }: Index): Promise<boolean> {
-  if (entries > copierLimits.trackedEntriesMin) return false;
+  if (entries > copierLimits.trackedEntriesMin || traitsOf(data).isZfs) return false;
   const files = [...batchesIn(file)].flat().filter(({ size }) => size > 0);
   const times = files.map(({ ctimeNs }) => Number(ctimeNs) / 1e6);
   // The clock may have jumped since the last write.

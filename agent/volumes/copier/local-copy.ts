@@ -16,10 +16,10 @@ import { hasReflinks } from '../../file-systems/traits.ts';
 import { labelVersion } from '../versions/store.ts';
 import { applyPass, withSpaceCheck } from './applier.ts';
 import { newKey } from './blocks.ts';
-import { cloneFile, CloneRefused } from './capture-methods.ts';
 import { capture, type Captured, type CaptureOptions, beginScan, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
-import { type Entry, pathFrom } from './entry.ts';
+import { cloneFile, CloneRefused } from './clones.ts';
+import { pathFrom } from './entry.ts';
 import { syncFile } from './frames.ts';
 import { summarize, type Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
@@ -169,17 +169,17 @@ async function cloneTree(
   try {
     return await Tree.with(data, (tree) =>
       applyPass(to, work, (apply, openedFile) => {
-        const open = (entry: Entry): number | undefined => {
-          const original = tree.openFile(entry);
-          if (original === undefined) return undefined;
-          cloneFile(original, handlePath(openedFile()));
-          fs.ftruncateSync(openedFile(), entry.size);
-          fs.fchmodSync(openedFile(), 0o600);
-          return fs.openSync(handlePath(openedFile()), 'r');
-        };
         const put = withSpaceCheck(apply, work);
-        const send = (change: Change): Promise<void> | undefined =>
-          change.kind === 'block' ? undefined : put(change);
+        const send = async (change: Change): Promise<void> => {
+          if (change.kind === 'block') return;
+          await put(change);
+          const original =
+            change.kind === 'put' && change.entry.size > 0 ? tree.openFile(change.entry) : undefined;
+          if (original === undefined) return;
+          await cloneFile(original, handlePath(openedFile()), dirname(to), work);
+          fs.fchmodSync(openedFile(), 0o600);
+        };
+        const open = (): number => fs.openSync(handlePath(openedFile()), 'r');
         const targets = [{ base: undefined, send }];
         return runPass({ batches: scanEntries({ ...scan, tree }), open }, { ...options, targets });
       }),

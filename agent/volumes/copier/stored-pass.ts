@@ -146,12 +146,12 @@ async function duplicate(from: fs.PathLike, to: fs.PathLike, work: Work): Promis
   try {
     const { size } = fs.fstatSync(source);
     target = fs.openSync(to, 'w', 0o600);
-    fs.ftruncateSync(target, size);
     for (const { block, data, hash } of new Hasher(newKey()).read(source, size)) {
       if (hash === unreadableHash) throw new Damage('the disk cannot read a file of the copy');
       if (hash !== zeroHash) writeAll(target, data, block * copierLimits.blockBytes);
       if (work.isDue) await work.yield();
     }
+    fs.ftruncateSync(target, size);
   } finally {
     fs.closeSync(source);
     if (target !== undefined) fs.closeSync(target);

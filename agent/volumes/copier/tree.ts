@@ -13,6 +13,7 @@
 
 import * as fs from 'node:fs';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
+import { showsSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { blankEntry, type Entry, isBelow, noBytes, parentOf, separator, quotePath } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { PoolDirectory } from './pool-directory.ts';
@@ -139,9 +140,12 @@ export class Tree {
     );
   }
 
-  /** In descending order. */
+  /** In descending order, and without the snapshots of a ZFS dataset. */
   namesIn(path: string): string[] {
-    const names = this.#unlessGone(path, () => fs.readdirSync(handlePath(this.#enter(path)), 'latin1'));
+    const names = this.#unlessGone(path, () => {
+      const directory = handlePath(this.#enter(path));
+      return fs.readdirSync(directory, 'latin1').filter((name) => !showsSnapshots(directory, name));
+    });
     return (names ?? []).sort((a, b) => (a < b ? 1 : -1));
   }
 

@@ -68,13 +68,13 @@ async function fill(file: number, content: string, entry: Entry, work: Work): Pr
   const staged = fs.openSync(content, 'r');
   try {
     fs.rmSync(content);
-    fs.ftruncateSync(file, entry.size);
     let position = 0;
     for (const data of readBlocks(staged, entry)) {
       if (!isHole(data)) writeAll(file, data, position);
       position += data.length;
       if (work.isDue) await work.yield();
     }
+    fs.ftruncateSync(file, entry.size);
   } finally {
     fs.closeSync(staged);
   }

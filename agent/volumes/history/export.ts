@@ -3,13 +3,16 @@
 // The owner packs the volume itself if nothing runs on it, or if a generation does not fit. The export then
 // fails unless it has stayed the same.
 
-import { normalize } from 'node:path';
+import { join, normalize, relative } from 'node:path';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { showsSnapshots, snapshotsName } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { RunError, streamOutput } from '../../../src/platform/process/run.ts';
 import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
+import { isDirectory } from '../directories.ts';
 import type { VolumeHost } from '../orders/extension.ts';
 import type { Work } from '../replication/jobs.ts';
 
@@ -63,7 +66,12 @@ async function pack(
   frames: Pick<FrameSocket, 'send'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const excluded = exclude.map((path) => `--exclude=.${normalize(`/${path}/`).slice(0, -1)}`);
+  const snapshots = [data, ...mountsWithin(data)]
+    .filter((root) => isDirectory(root) && showsSnapshots(root, snapshotsName))
+    .map((root) => relative(data, join(root, snapshotsName)));
+  const excluded = [...exclude, ...snapshots].map(
+    (path) => `--exclude=.${normalize(`/${path}/`).slice(0, -1)}`,
+  );
   const tar = streamOutput(
     ['tar', '--create', '--file=-', ...tarOptions, ...excluded, '--directory', data, '.'],
     {

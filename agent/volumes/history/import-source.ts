@@ -11,6 +11,7 @@ import { isErrno } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
+import { showsSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { hangs, silenceOf } from '../../shares/shares.ts';
 import { overlaps, volumesDirectoryOf } from '../paths.ts';
 import { diskRootsOf } from '../places/disk-records.ts';
@@ -158,6 +159,7 @@ function subdirectoriesOf(path: string): string[] {
     for (let count = 0; count < entriesMax; count += 1) {
       const entry = directory.readSync();
       if (entry === null) break;
+      if (showsSnapshots(path, entry.name)) continue;
       const inner = join(path, entry.name);
       if (entry.isDirectory() && hangs(inner)) throw new Error(silenceOf(inner));
       if (entry.isDirectory() && fs.existsSync(inner)) found.push(inner);

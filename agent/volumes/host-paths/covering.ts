@@ -14,6 +14,7 @@ import { isErrno } from '../../../src/lib/errors.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { removalCommand, removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
+import { showsSnapshots, unlessSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { bulkTool, quickTool, tryRunSync } from '../../../src/platform/process/run.ts';
 import type { PathOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
@@ -56,7 +57,10 @@ function hasOwnNote(path: string, record: PathRecord): boolean {
 /** The user may have worked with a returned path, such as under Compose. Those files are newer than the volume's, until a conversion reads them. */
 function assertUnchanged({ path, time }: PathRecord): void {
   if (statsOf(path) === undefined) return;
-  const { stdout } = tryRunSync(['find', path, '-xdev', '-newerct', time, '-print', '-quit'], bulkTool);
+  const { stdout } = tryRunSync(
+    ['find', path, '-xdev', ...unlessSnapshots, '-newerct', time, '-print', '-quit'],
+    bulkTool,
+  );
   if (stdout !== '')
     throw new Error(
       'its files have changed since orion returned it: rename it, and the volume appears in its place',
@@ -206,7 +210,9 @@ const at = (directory: string, name: string): Buffer =>
 
 /** Replaces nothing: an entry whose name is taken gets a suffix. */
 function moveEntries(from: string, to: string): void {
-  for (const name of fs.readdirSync(from, 'latin1').filter((one) => one !== stashesName)) {
+  for (const name of fs
+    .readdirSync(from, 'latin1')
+    .filter((one) => one !== stashesName && !showsSnapshots(from, one))) {
     let free = name;
     while (fs.lstatSync(at(to, free), { throwIfNoEntry: false }) !== undefined) free += '~';
     rename(at(from, name), at(to, free));
@@ -256,6 +262,7 @@ async function stageData(source: string, stash: string, mayTake: boolean): Promi
   if (mayTake && tryRename(source, next)) return;
   const bytes = Number.parseInt(tryRunSync(['du', '-skx', '--', source], bulkTool).stdout, 10) * 1_024;
   const reflink = bytes < readDiskSpaceSync(stash).freeBytes * 0.9 ? 'auto' : 'always';
+  if (reflink === 'always') await syncFileSystem(source); // ZFS clones only what it has committed.
   const { error } = tryRunSync(['cp', '-ax', `--reflink=${reflink}`, '--', source, copy], bulkTool);
   if (error === undefined) {
     await syncFileSystem(stash);

@@ -14,10 +14,11 @@ import { join, relative } from 'node:path';
 import { z } from 'zod';
 import { isInconclusive } from '../../../src/lib/errors.ts';
 import { isPool } from '../../../src/platform/fs/pool-mounts.ts';
+import { birthTimeOf } from '../../file-systems/birth-times.ts';
 import { failureToList, fileIdOn, onBranch, poolPathOf } from '../../file-systems/pools.ts';
 import { traitsOf } from '../../file-systems/traits.ts';
 import { failedMountPoints } from '../../mounts/mount-points.ts';
-import { unlessUnreadable } from '../directories.ts';
+import { isEmpty, unlessUnreadable } from '../directories.ts';
 import { dataName, onDeviceName } from '../paths.ts';
 import { type DiskFailure, failureOf, findFailure, isDiskError, readOnly } from './disk-errors.ts';
 
@@ -60,13 +61,13 @@ export function observeDirectories(directory: string, mountPoints: ReadonlySet<s
   const sights = [...new Set([data, ...mounts.toSorted().slice(0, mountsMax)])].flatMap((full): Sight[] => {
     const path = relative(directory, full);
     try {
-      const { birthtimeNs } = fs.lstatSync(full, { bigint: true });
+      const stats = fs.lstatSync(full, { bigint: true });
       const failure = failed?.has(full) === true ? readOnly(full) : findFailure(full);
       if (failure !== undefined) failures.set(path, failure);
       const isMount = mountPoints.has(full);
       // Asking a mounted share would wait for its server.
       const { branches } = !isMount || isPool(full) ? traitsOf(full) : {};
-      const birth = String(hasBirthTimes() && branches === undefined ? birthtimeNs : 0);
+      const birth = String(branches === undefined ? birthTimeOf(full, stats) : 0);
       return [
         {
           path,
@@ -148,29 +149,13 @@ export function findReplaced(
     const isSame = (before?.birth ?? birth) === birth || (birth === '0' && !isMount);
     if (!isNewMount && isSame) return false;
     const wasFilled = before?.isFilled === true;
-    return (wasFilled && !isFilledNow) || !(hasFiles(path) ?? (isNewMount || !wasFilled));
+    // Earlier releases could lose the ability to read that time.
+    const wasUnknown = before?.birth === '0' && !isMount;
+    return (wasFilled && !isFilledNow) || !(hasFiles(path) ?? (isNewMount || !wasFilled || wasUnknown));
   });
 }
 
 /**
  * A new ext4 has `lost+found`. A mounted file, and a directory that the agent may not read, count as filled.
  */
-const isFilled = (path: string): boolean =>
-  unlessUnreadable(() => {
-    const directory = fs.opendirSync(path, { bufferSize: 2 });
-    try {
-      const first = directory.readSync();
-      return first !== null && (first.name !== 'lost+found' || directory.readSync() !== null);
-    } finally {
-      directory.closeSync();
-    }
-  }) ?? true;
-
-let canTellBirth: boolean | undefined;
-
-/**
- * Without statx, Node returns the time of the last change instead. That shows in /proc, which records no time
- * of creation.
- */
-const hasBirthTimes = (): boolean =>
-  (canTellBirth ??= fs.statSync('/proc/self/', { throwIfNoEntry: false })?.birthtimeMs === 0);
+const isFilled = (path: string): boolean => unlessUnreadable(() => isEmpty(path, 'lost+found')) !== true;

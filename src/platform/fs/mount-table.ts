@@ -1,6 +1,7 @@
 // The file systems that are mounted on this machine. Reading the table touches none of them, so one that hangs cannot block it.
 
 import { readOr } from '../process/proc-files.ts';
+import { isSnapshotMount } from './zfs-snapshots.ts';
 
 export interface FileSystem {
   /** The kernel's number of the mount. */
@@ -37,13 +38,13 @@ export const isNetwork = (system: FileSystem): boolean =>
 export const mayHang = (system: FileSystem): boolean =>
   isNetwork(system) || isFuse(system) || system.type === 'autofs';
 
-/** Parses `/proc/self/mountinfo` (proc(5)). Empty on a system without it. */
+/** Parses `/proc/self/mountinfo` (proc(5)). Empty on a system without it. The snapshots in `.zfs` are left out: they come and go. */
 export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] =>
   mountInfo.split('\n').flatMap((line) => {
     const fields = line.split(' ');
     const [id = '', , device = '', root = '', point, options = ''] = fields;
     const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
-    return point === undefined
+    return point === undefined || isSnapshotMount(point)
       ? []
       : {
           id,

@@ -5,6 +5,7 @@
 //     change in it is missed, although its events may be absent, or have its former path.
 
 import * as fs from 'node:fs';
+import { showsSnapshots } from '../../../../src/platform/fs/zfs-snapshots.ts';
 import { separator } from '../entry.ts';
 import { copierLimits } from '../limits.ts';
 import { handlePath, Tree } from '../tree.ts';
@@ -104,7 +105,7 @@ async function directoriesIn(handle: number, work: Work): Promise<string[]> {
   const directory = fs.opendirSync(handlePath(handle), { encoding: 'latin1', bufferSize: 256 });
   try {
     for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
-      if (entry.isDirectory()) names.push(entry.name);
+      if (entry.isDirectory() && !showsSnapshots(handlePath(handle), entry.name)) names.push(entry.name);
       if (work.isDue) await work.yield();
     }
     return names;

@@ -2,6 +2,7 @@
 
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { showsSnapshots } from '../../../platform/fs/zfs-snapshots.ts';
 
 /** More files than this would delay the plan. */
 const entriesMax = 200_000;
@@ -13,8 +14,9 @@ export function measure(paths: readonly string[]): number | undefined {
   try {
     for (const path of found) {
       const stats = lstatSync(path, { throwIfNoEntry: false });
-      if (stats?.isDirectory() === true) for (const name of readdirSync(path)) found.push(join(path, name));
-      else bytes += Math.min(stats?.size ?? 0, (stats?.blocks ?? 0) * 512); // A copy keeps the holes of a file.
+      if (stats?.isDirectory() === true) {
+        for (const name of readdirSync(path)) if (!showsSnapshots(path, name)) found.push(join(path, name));
+      } else bytes += Math.min(stats?.size ?? 0, (stats?.blocks ?? 0) * 512); // A copy keeps the holes of a file.
       if (found.length > entriesMax) return undefined;
     }
     return bytes;

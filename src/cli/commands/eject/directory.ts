@@ -10,6 +10,7 @@ import { MiB } from '../../../lib/limits.ts';
 import { readDiskSpaceSync } from '../../../platform/fs/disk-space.ts';
 import { writeDurably } from '../../../platform/fs/durable-file.ts';
 import { removeTree } from '../../../platform/fs/remove-tree.ts';
+import { showsSnapshots } from '../../../platform/fs/zfs-snapshots.ts';
 import { bulkTool, tryRun } from '../../../platform/process/run.ts';
 
 /** With `--ignore-zeros`, tar reads its input to the end, so the writer never waits for a reader that has left. */
@@ -48,7 +49,7 @@ export class EjectDirectory {
       const reason = isErrno(error, 'EEXIST') ? 'it is a file' : messageOf(error);
       throw new OrionError('USAGE', `cannot create the directory ${path}: ${reason}`);
     }
-    if ((await fs.readdir(path)).some((name) => name !== 'lost+found'))
+    if ((await fs.readdir(path)).some((name) => name !== 'lost+found' && !showsSnapshots(path, name)))
       throw new OrionError('USAGE', `${path} is not empty: name a new directory`);
     await fs.chmod(path, 0o700);
     return new EjectDirectory(await fs.realpath(path), signal);

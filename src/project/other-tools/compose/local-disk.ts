@@ -7,6 +7,7 @@ import { projectLimits } from '../../../importing/compose/load/budget.ts';
 import type { Disk } from '../../../importing/compose/load/disk.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { tryDecodeText } from '../../../lib/text-encoding.ts';
+import { showsSnapshots } from '../../../platform/fs/zfs-snapshots.ts';
 import { assertInCheckout, checkoutRoot, leavesCheckout } from '../../checkout.ts';
 import { dockerfileIn } from '../../detect/dockerfile.ts';
 import { gitIgnoredNote } from '../../git-ignored.ts';
@@ -51,7 +52,8 @@ function contentAt(path: string): 'nothing' | 'empty' | 'files' {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return 'nothing';
-    return stats.isDirectory() && readdirSync(path).every((name) => /^\.(?:git)?keep$/.test(name))
+    return stats.isDirectory() &&
+      readdirSync(path).every((name) => /^\.(?:git)?keep$/.test(name) || showsSnapshots(path, name))
       ? 'empty'
       : 'files';
   } catch {
