@@ -11,7 +11,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { addressOfHex } from '../../src/platform/net/interfaces.ts';
-import { passedTtl } from '../network/published/marks.ts';
+import { passedTtl, sendingTo } from '../network/published/marks.ts';
 import { replaceTable } from '../network/tables.ts';
 import { ip } from '../network/tools.ts';
 import type { Link } from './link.ts';
@@ -25,6 +25,7 @@ export function startForwarding({
   device,
   previous,
 }: Readonly<Record<'address' | 'device' | 'previous', string>>): Promise<void> {
+  const isForeign = `ip daddr ${address} ip ttl > ${passedTtl} ip saddr . tcp sport . tcp dport != @own`;
   return replaceTable(
     tableOf('ip', address),
     `set own { type ipv4_addr . inet_service . inet_service; flags dynamic; size 262144; }
@@ -32,7 +33,9 @@ export function startForwarding({
        type filter hook prerouting priority -450;
        iifname != "${device}" accept
        ip daddr ${address} tcp flags & (syn | ack) == syn add @own { ip saddr . tcp sport . tcp dport }
-       ip daddr ${address} ip ttl > ${passedTtl} ip saddr . tcp sport . tcp dport != @own dup to ${previous} device iif drop
+       ${sendingTo(previous)
+         .map((send) => `${isForeign} ${send}`)
+         .join('\n')}
      }`,
   );
 }

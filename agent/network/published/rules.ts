@@ -16,7 +16,7 @@ import type { Spans } from '../../../src/model/network/address-spans.ts';
 import { addressText } from '../../../src/model/network/app-ranges.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
 import { macvlan } from '../../address/link.ts';
-import { carriedMark, isCarried, localMark, passedTtl } from './marks.ts';
+import { carriedMark, isCarried, localMark, passedTtl, sendingTo } from './marks.ts';
 import type { Carried, Named, Plan } from './plan.ts';
 import { type Lan, probeChains, probeRules } from './way-probe.ts';
 
@@ -145,19 +145,19 @@ function zoneRules(carried: Carried): readonly string[] {
   return matches.map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
 }
 
-/**
- * The kernel would drop a packet that has the node's own address as its source. `dup` lowers the TTL by one. It names no device (T1 of
- * ../tables.ts), but needs one, since a VPN may have a route to the LAN.
- */
-const pass = (to: string, ttl: number): string =>
-  `ip saddr != ${to} ip ttl > ${ttl} ip ttl set ${ttl + 1} dup to ${to} device iif drop`;
+/** The kernel would drop a packet that has the node's own address as its source. `dup` lowers the TTL by one. */
+const pass = (to: string, ttl: number): readonly string[] =>
+  sendingTo(to).map((send) => `ip saddr != ${to} ip ttl > ${ttl} ip ttl set ${ttl + 1} ${send}`);
 
 function passChains(carried: readonly Carried[], lan: Lan): string {
   const rules = (one: Carried): readonly string[] => {
     const { way, own, others } = one;
     if (way.kind === 'container') {
       const previous = one.protocol === 'tcp' ? way.previous : undefined;
-      const returning = previous === undefined ? [] : [`tcp flags & syn == 0 ${pass(previous, returnedTtl)}`]; // R6
+      const returning =
+        previous === undefined
+          ? []
+          : pass(previous, returnedTtl).map((action) => `tcp flags & syn == 0 ${action}`); // R6
       return destinationsOf(one).flatMap((match) =>
         denialOf(one.deniedOnLan, match).concat(returning.map((action) => `${match} ${action}`)),
       );
@@ -166,7 +166,10 @@ function passChains(carried: readonly Carried[], lan: Lan): string {
     const addresses = [...(own === 'all' || own.includes(lan.address) ? [lan.address] : []), ...others];
     if (addresses.length === 0) return [];
     const match = `ip daddr ${setOf(addresses)}`;
-    return [...denialOf(one.deniedOnLan, match), `${match} ${pass(way.address, passedTtl)}`];
+    return [
+      ...denialOf(one.deniedOnLan, match),
+      ...pass(way.address, passedTtl).map((action) => `${match} ${action}`),
+    ];
   };
   return `
 ${dispatch('pass', carried, rules, { hasErrors: true })}

@@ -149,7 +149,7 @@ export const changes = {
     needs: ['agents'],
     async inject({ fleet, node }) {
       const { id } = node();
-      await fleet.insist(post(`/api/nodes/${id}/drain`));
+      await fleet.insist(post(`/api/nodes/${id}/drain`, { force: true }));
       const heal = async (): Promise<void> => {
         await fleet.until(`${id} is drained`, async () =>
           (await fleet.list('assignments')).every(({ spec }) => spec.node !== id),
