@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
+import { oldestLevel } from '../../src/model/level.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying, Lab } from './lab.ts';
 
@@ -40,6 +41,13 @@ test('a node says what its machine has, and its architecture is a label', () => 
   });
   lab.register('node1', { facts, labels: { arch: 'mine' } });
   expect(lab.node('node1').metadata.labels).toEqual({ arch: 'mine' });
+});
+
+test('the weak disks of a node are stored as a peer of the previous release stores them', () => {
+  const lab = new Lab(undefined, oldestLevel);
+  const sync = { weakDisks: [{ name: 'tank', weakness: 'it has zfs' }] };
+  lab.register('node1', { facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], sync } });
+  expect(lab.node('node1').status.sync).toEqual(sync);
 });
 
 test('registering with nothing new changes nothing', () => {

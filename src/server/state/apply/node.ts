@@ -31,7 +31,6 @@ import { type OpenLease, openLeaseOf } from '../../../model/services/leases.ts';
 import { isEnded, isInterrupted, isTrial, isUnknown } from '../../../model/services/replica.ts';
 import { takenOverReason } from '../../../model/taken-over.ts';
 import { adoptedLabel } from '../../../model/volumes/conversion.ts';
-import { weakSyncLevel } from '../../../model/volumes/mirrors.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
@@ -81,9 +80,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
       runtimes: [...command.runtimes],
       ...(facts !== undefined && statusOfMachine(facts)),
-      ...(facts?.sync !== undefined && {
-        sync: overlay.level >= weakSyncLevel ? facts.sync : withField(facts.sync, 'weakDisks', undefined),
-      }),
+      ...(facts?.sync !== undefined && { sync: facts.sync }), // Whole at every level, as the previous release stores it.
       ...(facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
       ...(facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
       ...marksOfNode(overlay, capabilities),
