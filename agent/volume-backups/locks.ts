@@ -32,12 +32,18 @@ export async function removeStaleLocks(
   };
   const ids = await read(['list', 'locks']);
   if (ids.length === 0) return;
+  const hasNewLock = async (): Promise<boolean> =>
+    (await read(['list', 'locks'])).some((id) => !ids.includes(id));
   for (const id of ids) {
-    // restic leaves a lock that cannot be read. One that was renewed meanwhile has another id.
-    const lines = await read(['cat', 'lock', id], true).catch(() => []);
+    const readLock = (): Promise<string[] | undefined> =>
+      read(['cat', 'lock', id], true).catch(() => undefined);
+    let lines = await readLock();
+    // restic leaves a lock that cannot be read, but retries first. So only a failure that repeats while the target responds counts.
+    if (lines === undefined && (await hasNewLock())) return;
+    lines ??= (await readLock()) ?? [];
     const lock = lockSchema.safeParse(parseJson(lines.join(''))).data;
     if (lock === undefined || Date.now() - Date.parse(lock.time) > expiryMs) continue;
     if (lock.hostname !== hostname() || String(lock.pid) !== readOr(writerFile)) return;
   }
-  if ((await read(['list', 'locks'])).every((id) => ids.includes(id))) await restic(['unlock'], { signal });
+  if (!(await hasNewLock())) await restic(['unlock'], { signal }); // A lock that was renewed meanwhile has another id.
 }
