@@ -5,6 +5,7 @@
 //
 // P1. Only the time counts. A prompt failure is left to the engine, which may succeed, and whose error users know.
 // P2. The probe has its own mounts and processes, so nothing of it is left when it is killed. It also ends without the agent.
+// P3. Every user can read the arguments of a process. So a share with a password is tried only with Podman, which shows it there anyway.
 //
 // Why not a connection to the server's port: a server that hangs accepts it.
 
@@ -24,6 +25,7 @@ export async function probeShare(
   { DriverOpts: { type, device, o } }: ShareVolume['body'],
   { isPodman, signal }: { readonly isPodman: boolean; readonly signal?: AbortSignal | undefined },
 ): Promise<boolean> {
+  if (!isPodman && /(^|,)pass(word)?2?=/.test(o ?? '')) return true; // P3
   const unshare = ['unshare', '--mount', '--propagation', 'slave', '--pid', '--fork', '--kill-child']; // P2
   const args = [...(isPodman ? [] : ['-i']), '-t', type, ...(o === undefined ? [] : ['-o', o]), '--', device];
   const beganMs = performance.now();
