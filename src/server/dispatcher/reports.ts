@@ -88,7 +88,9 @@ export class ReportQueue {
       this.#failures = 0;
       this.#resume();
     } catch (error) {
-      log({ node, error: messageOf(error) }, 'failed to record the reports of an agent; will retry');
+      // A full disk may refuse them for days.
+      if (this.#failures === 0)
+        log({ node, error: messageOf(error) }, 'failed to record the reports of an agent; will retry');
       this.#putBack(batch); // P3
       const delayMs = backoffMs(this.#failures, 0, retryMs);
       this.#failures += 1;

@@ -10,6 +10,7 @@ import { expiredEntries, surplusOfRollouts } from '../../../agent/volumes/histor
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
 import { precopyOf } from '../../../agent/volumes/precopy.ts';
 import { stampsOf } from '../../copier/rig.ts';
+import { canMountImages, fillUp, makeImage, mountImage } from '../../e2e/mounts.ts';
 import { until } from '../../e2e/until.ts';
 import { temporaryDirectory } from '../rig.ts';
 
@@ -99,6 +100,28 @@ test('a disk that is nearly full gives up only expiring data, with a warning', a
     undefined,
     [{ uid: 'uid', message: expect.stringContaining('nearly full') }],
   ]);
+});
+
+test.runIf(canMountImages)('kept data is forgotten on a disk without a free block', async () => {
+  const [image, agent] = [join(temporaryDirectory(), 'image'), temporaryDirectory()];
+  makeImage(image, 8);
+  onTestFinished(mountImage(image, agent));
+  const layout = new VolumeLayout(agent);
+  const [directory, reserve] = [join(agent, 'entry'), join(agent, 'reserve')];
+  for (const path of [join(directory, 'data'), reserve]) fs.mkdirSync(path, { recursive: true });
+  fs.writeFileSync(join(reserve, '0'), Buffer.alloc(65_536), { flush: true });
+  layout.keep(directory, { ...volume, reason: 'rollout', time: '2026-01-01T00:00:00.000Z' });
+  fillUp(agent, -1);
+  expect(() => {
+    for (let at = 0; ; at += 1) fs.mkdirSync(join(agent, String(at)));
+  }).toThrow('ENOSPC');
+  const removal = new KeptRemoval(
+    { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+    () => {},
+  );
+  removal.close();
+  await removal.remove((kept) => kept);
+  expect([layout.kept(), fs.readdirSync(reserve)]).toEqual([[], []]);
 });
 
 test('on a disk that is getting full, only the latest full copy of a volume stays', async () => {
