@@ -56,8 +56,14 @@ export const stalledMs = 30 * 60_000;
 /** restic writes this much for a few dozen snapshots, and less for the requests and errors of a target that fails. */
 const listProgressBytes = 16 * 1_024;
 
-/** The attributes that copies keep, too. Others, such as the labels of SELinux, belong to their machine, which may refuse a change. */
-const restoredAttributes = ['user.*', 'trusted.*', 'system.posix_acl_*', 'security.capability'];
+/** These attributes belong to their machine, which may refuse a change. */
+const machineAttributes = [
+  'security.selinux',
+  'security.SMACK64*',
+  'security.ima',
+  'security.evm',
+  'bcachefs*',
+];
 
 const lossTimeSchema = z.iso.datetime();
 
@@ -363,8 +369,8 @@ export async function unpackSnapshot(
   };
   try {
     const args = ['restore', '--quiet', '--no-lock', ...(keepsHoles ? ['--sparse'] : [])];
-    if (options.has('--include-xattr'))
-      args.push(...restoredAttributes.flatMap((pattern) => ['--include-xattr', pattern]));
+    if (options.has('--exclude-xattr'))
+      args.push(...machineAttributes.flatMap((pattern) => ['--exclude-xattr', pattern]));
     args.push(...include.flatMap((pattern) => ['--include', pattern]), '--target', target, snapshot);
     const [outcome] = await Promise.allSettled([
       withinFreeSpace({ directory, signal: deadline.signal, problem }, (limited) =>
