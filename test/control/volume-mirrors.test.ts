@@ -400,6 +400,12 @@ describe('a disk with the weaker promise', () => {
     expect(world.status().warnings).toContainEqual(expect.stringMatching(/on n3.*weakSync: true/));
   });
 
+  test('is no target of a move', async () => {
+    const world = await start({ agents: { n3: weak } });
+    const outcome = world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' });
+    expect(JSON.stringify(outcome)).toMatch(/refused.*on n3.*weakSync: true/);
+  });
+
   test('gets no new volume', async () => {
     const world = await start({
       agents: { n2: { ...weak, labels: { nas: 'yes' } } },

@@ -41,7 +41,7 @@ import { isHeld, isReserving } from '../services/replica.ts';
 import { activeUpdate } from '../services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
 import { appsOf, isInConversionOf } from './conversion.ts';
-import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
+import { currentMirrorOf, mayWriteUnseen, obstacleToImages } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import { isRefillable } from './returning.ts';
 import type { VolumeOperation } from './status-schema.ts';
@@ -55,6 +55,7 @@ interface Tables {
 }
 
 export interface OperationRows extends AppRows {
+  readonly level: number;
   get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
   all<Name extends keyof Tables>(table: Name): readonly Tables[Name][];
   assignmentsOfNode(name: string): readonly Assignment[];
@@ -226,7 +227,7 @@ function obstacleInMirrors({ to, volumes }: OperationIntent, rows: OperationRows
     return `the mirror of ${behind.metadata.name} on ${to} is not current: wait for it`;
   const node = rows.get('node', to);
   return node !== undefined && volumes.some(({ status }) => status.device !== undefined)
-    ? obstacleToSync(node)
+    ? obstacleToImages(node, volumes, rows)
     : undefined;
 }
 

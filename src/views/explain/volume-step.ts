@@ -1,6 +1,7 @@
 // The next step for a service or job that its volumes keep from running. It makes the checks of the command that it proposes.
 
 import { asService } from '../../model/jobs/jobs.ts';
+import { supportedLevel } from '../../model/level.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings, returnHint, unbindHint } from '../../model/services/binding.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
@@ -23,6 +24,7 @@ function rowsOf(objects: Objects): OperationRows {
   const { services, jobs, nodes, assignments, volumes = [] } = objects;
   const tables = { service: services, job: jobs, node: nodes, volume: volumes };
   return {
+    level: supportedLevel,
     get: ((table: keyof typeof tables, name: string) =>
       tables[table].find(({ metadata }) => metadata.name === name)) as OperationRows['get'],
     all: ((table: keyof typeof tables) => tables[table]) as OperationRows['all'],
