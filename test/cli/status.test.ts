@@ -165,6 +165,13 @@ test('a dead machine with 40 apps is one cause, before the others', async () => 
   });
 });
 
+test('a long cause is shown whole', async () => {
+  const warnings = ['the copy is 9 min old', `the last copy failed: "${'deep/'.repeat(80)}" is too long`];
+  const outcome = await status([node('pi-1'), app('api'), volume('api', { warnings })]);
+  expectOneScreen(outcome);
+  expect(outcome.stdout.replaceAll(/\s+/g, ' ')).toContain('is too long');
+});
+
 test('40 causes fit one screen, and -o wide has them all', async () => {
   const items = [node('pi-1'), ...names.flatMap(crashing)];
   const outcome = await status(items);

@@ -60,6 +60,8 @@ export class CopyWorld extends DataWorld {
   readonly stalled = new Set<string>();
   /** Nodes that get no new generation. */
   readonly lagging = new Set<string>();
+  /** By node. */
+  readonly agentWarnings = new Map<string, VolumeState['warnings']>();
   #generations = 0;
 
   /** The app runs on n1, and its holders have their copies. */
@@ -297,7 +299,7 @@ export class CopyWorld extends DataWorld {
       ),
       kept: [...kept],
       progress: [],
-      warnings: [],
+      warnings: this.agentWarnings.get(node) ?? [],
     });
   }
 }

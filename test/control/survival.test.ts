@@ -103,6 +103,24 @@ test.each<[string, string, App]>([
   expect(summaryOf(shopIn(await worldWith(app)))).toBe(summary);
 });
 
+test.each([
+  ['the owner', 1, true, 'no: no-copy'],
+  ['the only holder', 1, true, 'no: no-copy'],
+  ['one of two holders', 2, true, 'yes:'],
+  ['the owner', 1, false, 'yes:'],
+])('a warning of %s of %i copies, which stops them: %s', async (who, copies, stopsCopies, summary) => {
+  const world = await worldWith({ volumes: [{ ...automatic, copies }] });
+  const { metadata, status } = world.row();
+  const node = (who === 'the owner' ? status.node : status.holders?.[0]) ?? '';
+  world.agentWarnings.set(node, [{ uid: metadata.uid, message: 'a path is too long', stopsCopies }]);
+  await world.pass(1);
+  const app = shopIn(world);
+  expect([summaryOf(app), survivalLine(app).includes('a path is too long')]).toEqual([
+    summary,
+    summary !== 'yes:',
+  ]);
+});
+
 const backend = { networks: [{ name: 'backend' }] };
 const postgres = {
   ...backend,

@@ -1,6 +1,7 @@
 // Copies, moves and failovers of a volume in a secure cluster of real processes.
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
@@ -40,6 +41,26 @@ journey('a volume is copied, moved, failed over and deleted', (step) => {
 
     expect(await rig.cli('volume', 'copy', 'notes')).toMatchObject({ exitCode: 0 });
     expect(await copyOf('notes', 'notes')).toBe('one\n');
+  });
+
+  step('a path that stops the copies is an obstacle with its cause, until it is removed', async () => {
+    const data = rig.dataOf('notes', (await rig.volume('notes')).status.node);
+    const obstacles = async (): Promise<string> =>
+      JSON.stringify((await rig.client.apps())[0]?.status.obstacles);
+    mkdirSync(join(data, 'd/'.repeat(300)), { recursive: true }); // The later steps take it along.
+    await rig.succeeds('volume', 'copy', 'notes');
+    execFileSync('mkdir', ['-p', `deep/${`${'x'.repeat(250)}/`.repeat(140)}`], { cwd: data });
+    try {
+      expect((await rig.cli('volume', 'copy', 'notes')).stderr).toContain('longer than 32 KiB');
+      await rig.cluster.until('it is an obstacle', async () =>
+        /have stopped.*deep.*longer than 32 KiB/.test(await obstacles()),
+      );
+      const { stdout } = await rig.cli('status');
+      expect(stdout.replaceAll(/\s+/g, ' ')).toContain('exclude one of its directories');
+    } finally {
+      execFileSync('rm', ['-r', 'deep'], { cwd: data });
+    }
+    await rig.cluster.until('copies continue', async () => !(await obstacles()).includes('have stopped'));
   });
 
   step('a move takes the last write along', async () => {

@@ -359,7 +359,7 @@ describe.for([
   });
 
   test.skipIf(program === undefined || restServer === undefined || rclone === undefined)(
-    'finds a volume whose name rest-server reserves, on any server and on its disk',
+    'finds a volume whose name rest-server reserves, also on rclone and on its disk',
     { timeout: 240_000 },
     async () => {
       const [bench, disk] = [new Bench(program), temporaryDirectory()];
@@ -621,7 +621,7 @@ test('after a fire, the state is that of the latest takeover, and rivals are lef
 });
 
 test.skipIf(currentRestic === undefined || process.getuid?.() !== 0)(
-  'a restore leaves the labels of SELinux to its machine',
+  'a current restic leaves the labels of SELinux to the machine of a restore',
   async () => {
     const bench = new Bench(currentRestic);
     const data = bench.data('n1', { rows: 'old' });

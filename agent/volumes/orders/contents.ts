@@ -35,7 +35,7 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
   const hung = ownership.owned.flatMap((group) => {
     const hang = parts.faults.hungShareMessageOf(group);
     const message = `on ${nodeId}, ${hang}, so the volume is not copied`;
-    return hang === undefined ? [] : group.volumes.map(({ uid }) => ({ uid, message }));
+    return hang === undefined ? [] : group.volumes.map(({ uid }) => ({ uid, message, stopsCopies: true }));
   });
   const directories = readDirectories(parts);
   const kept = readKept(parts);

@@ -28,7 +28,8 @@ export function buildNodeState(
   const { places, directories, missing, warnings, kept: all } = contents;
   const states: Partial<VolumeState>[] = [copier ?? {}, { warnings }, ...work];
   const ordered = orders.current.groups.flatMap(({ volumes }) => volumes);
-  if (problem !== undefined) states.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
+  if (problem !== undefined)
+    states.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem, stopsCopies: true })) });
   const mayFence = hasProc && orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
   const fenced = ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
   const faulty = faults.state();

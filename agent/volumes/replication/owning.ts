@@ -38,6 +38,7 @@ import { keepForRollout } from './rollout-data.ts';
 import {
   type Attempt,
   copyCostMs,
+  haveCopiesStopped,
   nextCopyDueMs,
   isCopiedRegularly,
   planShutdownCopy,
@@ -85,7 +86,9 @@ interface Group {
   requests: number;
   /** What the last changed copy could not preserve. */
   omissions?: readonly string[];
-  warnings: readonly string[];
+  /** When the first of the copies in a row has failed that no holder has taken. */
+  failingSinceMs?: number | undefined;
+  warnings: readonly Omit<CopierState['warnings'][number], 'uid'>[];
 }
 
 const keyOf = ({ uid, epoch }: GroupOrder['volumes'][number]): string => `${uid}.${epoch}`;
@@ -132,7 +135,7 @@ export class Owning {
       };
       this.#groups.set(key, group);
       group.order = order;
-      if (order.holders.length === 0) group.warnings = [];
+      if (order.holders.length === 0) [group.warnings, group.failingSinceMs] = [[], undefined];
       this.#schedule(group);
     }
     this.#events.emit('orders');
@@ -148,7 +151,7 @@ export class Owning {
     return {
       directories: [...this.#stats.values()].map(({ report }) => report),
       progress: volumes.flatMap(({ uid, group: { progress } }) => (progress ? { ...progress, uid } : [])),
-      warnings: volumes.flatMap(({ uid, group }) => group.warnings.map((message) => ({ uid, message }))),
+      warnings: volumes.flatMap(({ uid, group }) => group.warnings.map((one) => ({ uid, ...one }))),
       notices: this.#scrubber.notices(),
     };
   }
@@ -394,12 +397,15 @@ export class Owning {
       const activity = `sending to ${tried.join(' and ')}`;
       const writers = writersOf(plan.volumes.map(({ name }) => name));
       const beganMs = performance.now();
-      const record = (problems: readonly string[], pushed?: Pushed): void => {
+      const record = (problems: readonly string[], pushed?: Pushed, error?: unknown): void => {
         const costMs = copyCostMs(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
         const failures = problems.length === 0 ? 0 : (group.last?.failures ?? 0) + 1;
         const isEmpty = pushed?.sizeBytes.every((bytes) => bytes === 0) === true;
         group.last = { beganMs, endedMs: performance.now(), costMs, failures, isEmpty, tried };
-        this.#report(group, plan, problems, pushed);
+        // A move has another holder, and also sends the excluded files.
+        const hasFailed = pushed === undefined && activeMove(order) === undefined;
+        group.failingSinceMs = hasFailed ? (group.failingSinceMs ?? group.last.endedMs) : undefined;
+        this.#report(group, plan, problems, pushed, error);
       };
       const handOver = async (): Promise<void> => {
         if (!areServicesWaiting && activeMove(order) === undefined)
@@ -437,25 +443,35 @@ export class Owning {
         return pushed;
       } catch (error) {
         this.#options.onError(error);
-        if (!work.signal.aborted) record([messageOf(error)]);
+        if (!work.signal.aborted) record([messageOf(error)], undefined, error);
         throw error;
       }
     });
   }
 
-  #report(group: Group, { volumes }: Plan, problems: readonly string[], pushed: Pushed | undefined): void {
+  #report(
+    group: Group,
+    { volumes }: Plan,
+    problems: readonly string[],
+    pushed: Pushed | undefined,
+    error: unknown,
+  ): void {
     const { failures = 0, costMs = 0, endedMs = 0 } = group.last ?? {};
+    const { failingSinceMs } = group;
+    const stopsCopies = failingSinceMs !== undefined && haveCopiesStopped(error, endedMs - failingSinceMs);
     // After a costly failure, the next attempt is far away.
-    const shown = failures > silentFailures || (pushed === undefined && costMs > 0) ? problems : [];
+    const isShown = stopsCopies || failures > silentFailures || (pushed === undefined && costMs > 0);
     // Only a copy that reads files finds what is wrong with them.
     if (pushed !== undefined && pushed.method !== 'unchanged') group.omissions = pushed.warnings;
     const warnings = [
-      ...shown.map((problem) => `the last copy failed: ${problem}`),
+      ...(isShown ? problems : []).map((problem) => `the last copy failed: ${problem}`),
       ...(group.omissions ?? []),
     ];
-    if (warnings.some((warning) => !group.warnings.includes(warning)))
+    if (warnings.some((warning) => group.warnings.every(({ message }) => message !== warning)))
       this.#options.log({ volumes: volumes.map(({ name }) => name), warnings }, 'a copy has warnings');
-    group.warnings = warnings;
+    group.warnings = warnings.map((message, at) =>
+      stopsCopies && at === 0 ? { message, stopsCopies } : { message },
+    );
     if (pushed !== undefined)
       for (const [at, { uid, epoch }] of volumes.entries())
         this.#stats.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);

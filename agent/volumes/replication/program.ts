@@ -239,7 +239,8 @@ function onChange(): void {
 function listenWarnings(): CopierState['warnings'] {
   const { problem } = transport;
   if (problem === undefined) return [];
-  return heldUids.map((uid) => ({ uid, message: `a holder cannot listen for copies: ${problem}` }));
+  const message = `a holder cannot listen for copies: ${problem}`;
+  return heldUids.map((uid) => ({ uid, message, stopsCopies: true }));
 }
 
 function notifyAgent<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentCalls[Name]>[0]): void {

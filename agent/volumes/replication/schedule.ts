@@ -8,6 +8,7 @@
 //     nothing.
 
 import { backoffMs } from '../../../src/lib/backoff.ts';
+import { isOrionError } from '../../../src/lib/errors.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 
 /** The time between copies is at least this multiple of their pauses and checks (E2). */
@@ -15,6 +16,8 @@ const intervalPerCost = 50;
 const retryBaseMs = 1_000;
 /** An empty copy is renewed this soon, so that a new service does not fail over to nothing (E3). */
 const emptyMs = 5_000;
+/** Failures may pass within this time, as when the agent of a holder restarts. */
+const passingMs = 30_000;
 
 export interface Plan {
   readonly volumes: readonly Pick<GroupOrder['volumes'][number], 'name' | 'uid' | 'epoch' | 'exclude'>[];
@@ -56,6 +59,10 @@ export interface Attempt {
   /** The holders that it was meant for. */
   readonly tried: readonly string[];
 }
+
+/** Whether copies have stopped until a user acts. No holder has taken one for `failingMs`, and the last has failed with `error`. */
+export const haveCopiesStopped = (error: unknown, failingMs: number): boolean =>
+  isOrionError(error, 'TOO_LARGE', 'FORBIDDEN') || failingMs >= passingMs;
 
 /** The cost of a push for E2. The CPU time of a check counts more, because it varies, and the rest of a push takes some, too. */
 export const copyCostMs = (pausedMs: number, checkCpuMs: number): number =>

@@ -9,8 +9,10 @@ import type { TableStyle } from './table.ts';
 
 /** A terminal of 24 rows also shows the command and the next prompt. */
 const screen = { rows: 22, cells: 80 };
-/** For the detail of a problem, and for its apps. */
-const paragraphRowsMax = 3;
+/** For lists, such as the apps of a problem. */
+const listRowsMax = 3;
+/** For the detail of a problem, if that is one paragraph. Its cause and its hint are often at the end. */
+const causeRowsMax = 12;
 
 export function renderStatus(status: Status, style: TableStyle): string {
   const { cluster, ok, machines, apps, problems, inProgress, partlyBackedUp } = status;
@@ -50,12 +52,11 @@ function problemLines(problem: StatusProblem, style: TableStyle): readonly strin
   const { paint } = style;
   const tone = severity === 'critical' ? 'bad' : 'warning';
   const isNamed = apps.every((app) => `${summary} ${detail}`.includes(app));
+  const details = detail.split('\n').filter(Boolean);
+  const rowsMax = details.length === 1 ? causeRowsMax : listRowsMax;
   return [
     ...paragraph(`${summary}.`, '', style).map((line) => paint(line, tone)),
-    ...detail
-      .split('\n')
-      .filter(Boolean)
-      .flatMap((line) => paragraph(withLocalTimes(line), '  ', style)),
+    ...details.flatMap((line) => paragraph(withLocalTimes(line), '  ', style, rowsMax)),
     ...(isNamed ? [] : paragraph(`Apps: ${apps.join(', ')}`, '  ', style)),
     // A command is never broken, so that it can be pasted with its note.
     ...steps.flatMap(({ command, note }) => {
@@ -72,10 +73,15 @@ function problemLines(problem: StatusProblem, style: TableStyle): readonly strin
 
 const cellsOf = ({ cells = screen.cells }: TableStyle): number => cells;
 
-function paragraph(text: string, margin: string, style: TableStyle): readonly string[] {
+function paragraph(
+  text: string,
+  margin: string,
+  style: TableStyle,
+  rowsMax = listRowsMax,
+): readonly string[] {
   if (style.isWide) return [margin + clean(text)];
   const cells = cellsOf(style) - margin.length;
   const rows = wrapWords([span(clean(text))], cells, 0).map((line) => line.map((one) => one.text).join(''));
-  const last = cut(rows.slice(paragraphRowsMax - 1).join(''), cells, '…');
-  return [...rows.slice(0, paragraphRowsMax - 1), last].filter(Boolean).map((row) => margin + row.trimEnd());
+  const last = cut(rows.slice(rowsMax - 1).join(''), cells, '…');
+  return [...rows.slice(0, rowsMax - 1), last].filter(Boolean).map((row) => margin + row.trimEnd());
 }

@@ -207,7 +207,16 @@ const volumeStateShape = {
   /** The acknowledged ones. */
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
-  warnings: z.array(z.strictObject({ uid: z.string(), message: z.string().max(4_096) })).max(listMax),
+  /** `stopsCopies`: this node makes or takes no copy of the volume until the cause is removed. */
+  warnings: z
+    .array(
+      z.strictObject({
+        uid: z.string(),
+        message: z.string().max(4_096),
+        stopsCopies: z.boolean().optional(),
+      }),
+    )
+    .max(listMax),
   /** The leader records one event for each id. `repair`: past damage, which raises no alert. */
   notices: z
     .array(

@@ -1,7 +1,13 @@
 // What a group sends to whom, and when.
 
 import { expect, test } from 'vitest';
-import { nextCopyDueMs, isCopiedRegularly, planCopy } from '../../../agent/volumes/replication/schedule.ts';
+import {
+  haveCopiesStopped,
+  nextCopyDueMs,
+  isCopiedRegularly,
+  planCopy,
+} from '../../../agent/volumes/replication/schedule.ts';
+import { OrionError } from '../../../src/lib/errors.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 
 const volume = { epoch: 1, keepBeforeRollout: 1 };
@@ -61,4 +67,13 @@ test.each([
   ['at once for a new holder', { tried: ['pi-2'] }, 1_000],
 ])('the next copy is due %s', (_, attempt, dueMs) => {
   expect(nextCopyDueMs(group, { ...last, ...attempt })).toBe(dueMs);
+});
+
+test('copies have stopped at once for a file that cannot be copied, and otherwise when failures last', () => {
+  const [large, away] = [new OrionError('TOO_LARGE', ''), new OrionError('UNREACHABLE', '')];
+  expect([
+    haveCopiesStopped(large, 0),
+    haveCopiesStopped(away, 7_000),
+    haveCopiesStopped(away, 31_000),
+  ]).toEqual([true, false, true]);
 });

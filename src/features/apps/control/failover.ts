@@ -6,7 +6,8 @@ import type { Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
-import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
 import { obstacleOnNode } from '../../../model/volumes/operations.ts';
 import { holderDiskHint } from '../../../model/volumes/places.ts';
 import {
@@ -79,7 +80,8 @@ export function forecastFailover(
   const waiting = due.length > 0 ? [pending(`${volumesHave(due)} not been created yet`)] : [];
   const settings = settingObstacles(group, now?.refusal, facts);
   const mirrors = isDown(node, facts.view) ? [] : mirrorObstacles(group, facts);
-  const all = [...settings, ...waiting, ...mirrors, ...(now?.obstacles ?? []), ...obstacles];
+  const stopped = current === undefined ? [] : stoppedCopies(current, facts);
+  const all = [...stopped, ...settings, ...waiting, ...mirrors, ...(now?.obstacles ?? []), ...obstacles];
   const isCatchingUp = mirrors.length > 0 && all.every(({ isPassing }) => isPassing);
   const mirror = group.volumes.map(({ status }) => status.mirror?.node).find(Boolean);
   return { to: isCatchingUp ? mirror : to, obstacles: all, refusal: now?.refusal };
@@ -90,6 +92,21 @@ function forecastStart(unit: Unit, group: VolumeGroup, target: string, facts: Su
   const others = group.volumes.some(isCopied) ? [] : openNodes(facts).filter((one) => one !== group.node);
   const to = [target, ...others].find((one) => fitsOn(unit, one, facts)) ?? target;
   return { to, obstacles: misfitsOn(unit, [to], facts) };
+}
+
+/** The owner, or each holder, reports that no copy can be made. The last one may still be young, but all later writes would be lost. */
+function stoppedCopies(group: VolumeGroup, { states }: SurvivalFacts): readonly Obstacle[] {
+  const copied = group.volumes.filter((one) => isCopied(one) && currentMirrorOf(one) === undefined);
+  const causeOn = (node: string): string | undefined =>
+    states.current
+      .get(node)
+      ?.warnings.find(({ uid, stopsCopies }) => stopsCopies && copied.some((one) => one.metadata.uid === uid))
+      ?.message;
+  const ofHolders = holdersOf(group).map(causeOn);
+  const cause = causeOn(group.node) ?? (ofHolders.includes(undefined) ? undefined : ofHolders[0]);
+  if (cause === undefined) return [];
+  const message = `the copies of ${volumesText(copied)} have stopped: ${cause}`;
+  return [{ kind: 'no-copy', message, hint: 'remove that cause, and they continue by themselves' }];
 }
 
 /** Until its switch to `sync`, a volume fails over like any other. */
