@@ -225,6 +225,29 @@ test('a volume is filled again until its app has worked on it', async () => {
   expect(begin(world, [rows])).toMatchObject({ message: expect.stringMatching(/has data already/) });
 });
 
+test('an app that has stayed for long keeps its data, although it has never been ready', async () => {
+  const world = await converted(rows);
+  world.run(applyingApp(onVolume, { together: true }));
+  world.lab.time += 3_600_000;
+  expect(world.volume().original?.stage).toBe('tried');
+  world.run({ kind: 'app.delete', name: 'shop' });
+  await world.settle();
+  expect(begin(world, [rows])).toMatchObject({ message: expect.stringMatching(/has data already/) });
+});
+
+test('a first copy goes on if its volume is created meanwhile, as on the peers of release 0.5.0', async () => {
+  const world = await running();
+  world.run(applyingApp(onVolume, { together: true }));
+  expect(begin(world, [rows])).toEqual({ kind: 'done' });
+  const { uid = '' } = world.lab.state.table('volume').get('data')?.metadata ?? {};
+  const created = [{ name: 'data', uid, epoch: world.volume().epoch }];
+  world.run({ kind: 'volume.report', fence: world.lab.fence, node: 'n1', created, removed: [] });
+  expect(world.volume().phase).toBe('ready');
+  await world.complete();
+  await world.complete();
+  expect(world.volume().original?.source).toEqual(rows.source);
+});
+
 test('a second copy ends without a change if an app mounts the volume meanwhile', async () => {
   const world = await converted(rows);
   expect(begin(world, [rows])).toEqual({ kind: 'done' });
@@ -239,7 +262,7 @@ test('a path that gets the files of its volume back may fill it again, until a u
   expect(world.volume().original?.stage).toBeUndefined();
   world.run({ kind: 'app.delete', name: 'shop' });
   await world.settle();
-  expect(world.volume().original?.stage).toBe('copied');
+  expect(world.volume().original?.stage).toBe('returned');
   world.begin({
     operation: 'import',
     name: 'data',

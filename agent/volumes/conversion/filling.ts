@@ -88,7 +88,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   if (fs.existsSync(layout.pathOf('staged', entry))) return;
   const { path, source } = await findChecked(filling, options);
   await assertUnused(source, path, engine);
-  if (filling.source.kind === 'path') options.paths.onLastCopy(filling.volume.uid);
+  if (filling.source.kind === 'path') options.paths.onLastCopy(filling.volume.uid, filling.id);
   await layout.withScratch(async (directory) => {
     if (filling.isFile === true)
       await copyFile(path, join(directory, dataName, mountedNameOf(filling)), work);

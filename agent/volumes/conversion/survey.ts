@@ -83,8 +83,13 @@ export class Surveyor {
   }
 
   async #inspect(requested: RequestedOriginal, { mounts, neighbours }: Others): Promise<Finding> {
-    const { source: original, inner = [], measures = false, editedSince } = requested;
+    const { source: original, inner = [], measures = false, editedSince, returnedFrom } = requested;
     try {
+      if (returnedFrom !== undefined) {
+        const returned = this.#volumes.paths.returnOf(returnedFrom);
+        if (returned === undefined) throw new Error(`it has not got the files of the volume ${returnedFrom}`);
+        return { kind: 'directory', ...(await this.#editOf(returned.data, returned.time)) };
+      }
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
       if (unusual !== undefined) return unusual;
       const record =

@@ -91,7 +91,7 @@ export class HostPaths {
   /** By uid. */
   readonly #entries = new Map<string, Entry>();
   /** By uid: when the last copy of a conversion began, until its path is covered. */
-  readonly #lastCopies = new Map<string, number>();
+  readonly #lastCopies = new Map<string, { readonly operation: string; readonly sinceMs: number }>();
   #timer: NodeJS.Timeout | undefined;
   #wasLeaseOver = false;
   #lookedMs = -Infinity;
@@ -127,9 +127,22 @@ export class HostPaths {
     return records.find(isCovered) ?? records.toSorted((a, b) => b.time.localeCompare(a.time))[0];
   }
 
+  /** The directory of a volume, and when its path was returned. Undefined unless the path is returned, and the volume is here. */
+  returnOf(name: string): { readonly data: string; readonly time: string } | undefined {
+    const { ownership, directories } = this.#parts;
+    const { record } =
+      this.#named(name).find(({ uid }) => {
+        const volume = this.#volumeOf(uid);
+        return volume !== undefined && ownership.has(volume);
+      }) ?? {};
+    return record?.phase === 'returned' && this.#hasFiles(name)
+      ? { data: directories.dataOf(name), time: record.time }
+      : undefined;
+  }
+
   /** Call it before the last copy of a conversion. */
-  onLastCopy(uid: string): void {
-    this.#lastCopies.set(uid, Date.now());
+  onLastCopy(uid: string, operation: string): void {
+    this.#lastCopies.set(uid, { operation, sinceMs: Date.now() });
   }
 
   review(): void {
@@ -281,8 +294,10 @@ export class HostPaths {
   }
 
   #step(entry: Entry): void {
-    // From then on, the files of the volume may be the newer ones.
-    if (this.#options.isUsed(entry.name) || entry.record?.shown !== undefined)
+    const { epoch, operation } = this.#volumeOf(entry.uid) ?? {};
+    const isOther = operation !== undefined && operation.id !== this.#lastCopies.get(entry.uid)?.operation;
+    // From then on, the files of the volume may be the newer ones, or those of a restore.
+    if (this.#options.isUsed(entry.name) || entry.record?.shown !== undefined || isOther)
       this.#lastCopies.delete(entry.uid);
     if (entry.isBusy) return;
     const order = this.#orderOf(entry.uid);
@@ -290,7 +305,6 @@ export class HostPaths {
     if (order?.isUsed === true) entry.whyNotReturned = undefined;
     const wish = this.#wishOf(entry, order);
     if (wish === undefined) return;
-    const { epoch, operation } = this.#volumeOf(entry.uid) ?? {};
     const key = JSON.stringify([wish, order, epoch, wish.kind === 'seal' && operation?.id]);
     if (withNeighbours(key, wish, entry) !== entry.last?.key || this.#isDue(entry))
       void this.#run(entry, wish, key);
@@ -366,7 +380,7 @@ export class HostPaths {
     const { directory: agentDirectory, runtimes, supervisor, isUsed } = this.#options;
     const { engine } = runtimes.container;
     const order = ['show', 'hide'].includes(wish.kind) ? this.#orderOf(uid) : undefined;
-    const sinceMs = this.#lastCopies.get(uid);
+    const sinceMs = this.#lastCopies.get(uid)?.sinceMs;
     const isUnused = !isUsed(name) && this.#hasFiles(name);
     if (order !== undefined && !isCovered(record))
       await assertUnused({ kind: 'path', path: order.path }, resolved(order.path) ?? order.path, engine);

@@ -25,6 +25,7 @@ import {
   usersAsApp,
   usersOf,
 } from '../../model/volumes/operations.ts';
+import { isRefillable } from '../../model/volumes/returning.ts';
 import type {
   DataSource,
   Origin,
@@ -128,9 +129,10 @@ function beginConversion(
   const filled: Volume[] = [];
   for (const { volume: name, disk, ...original } of volumes) {
     const volume = onDisk(overlay, overlay.get('volume', name) ?? createVolume(overlay, name), disk);
-    const { operation: other } = volume.status;
+    const { phase, operation: other } = volume.status;
     if (other !== undefined)
       return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
+    if (phase === 'ready' && !isRefillable(volume)) return blocked(`the volume ${name} has data already`); // N3 of conversion.ts
     if ((volume.metadata.owner ?? app) !== app) return blocked(`the volume ${name} belongs to another app`);
     const conversion = { app, ...original };
     const operation = { id, kind: 'import', to, step: 'preparing', since: overlay.time, conversion } as const;

@@ -11,6 +11,9 @@ import type { Original } from '../../model/volumes/status-schema.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
 
+/** An app that stays longer has probably served its users, even if one of its services has never been ready. */
+const tryMsMax = 30 * 60_000;
+
 const inputsOfVolume = ({ status }: Volume): unknown => [status.usedBy, status.original?.stage];
 const inputsOfService = ({ metadata, status }: Service): unknown => [
   resultOf(status.conditions),
@@ -37,10 +40,15 @@ function stageOf(overlay: Overlay, volume: Volume, original: Original): Original
     const services = usersOf([volume], overlay).filter((one) => !isJobMember(one));
     return hasWorked(services, overlay) ? undefined : 'tried';
   }
-  const wasUsed = (overlay.before('volume', volume.metadata.name)?.status.usedBy.length ?? 0) > 0;
-  if (!wasUsed || !isShown(original)) return original.stage;
+  const formers = overlay.before('volume', volume.metadata.name)?.status.usedBy ?? [];
+  if (formers.length === 0) return original.stage;
   // The path now gets the files of the volume, if they are on its node (H5 of agent/volumes/host-paths/host-paths.ts).
-  return node === original.node ? 'copied' : undefined;
+  if (isShown(original)) return node === original.node ? 'returned' : undefined;
+  const hasStayed = formers.some((name) => {
+    const { createdAt = overlay.time } = overlay.before('service', name)?.metadata ?? {};
+    return Date.parse(overlay.time) - Date.parse(createdAt) > tryMsMax;
+  });
+  return hasStayed ? undefined : original.stage;
 }
 
 /** `volume` at the commit of its operation. A restore or an import is the user's choice of data, and may have read the original again. */

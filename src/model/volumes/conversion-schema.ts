@@ -93,6 +93,13 @@ export const surveyBodySchema = z.strictObject({
           .datetime()
           .optional()
           .describe("Also looks for a later change, by the node's clock."),
+        returnedFrom: z
+          .string()
+          .max(253)
+          .optional()
+          .describe(
+            'With `editedSince`: searches this volume instead, for a change since its path got its files.',
+          ),
       }),
     )
     .max(conversionLimits.originalsMax)

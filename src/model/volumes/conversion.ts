@@ -7,7 +7,8 @@
 // N2. One log entry gives the volumes their data, and changes the mounts of the app in all its revisions.
 //     Before that entry, only the app changes an original. After it, no undo or revert returns to one.
 // N3. Only a volume without data is filled, or one that nothing mounts and whose original has all that an app has served. That holds
-//     until the app has worked on it, and again once its path has got the volume's files back. Its node keeps the data that it had.
+//     until the app has worked on it or kept it for half an hour, and again once its path has got the volume's files back, which
+//     only the node knows. That node keeps the data that the volume had.
 // N4. A manifest of the app cannot return to an original by accident, as an old file would.
 // N5. An original that stays at its path is also recognised under another path, by marks that the entry of N2 records
 //     (agent/volumes/conversion/marks.ts).

@@ -199,7 +199,7 @@ export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App
 /** Why the operation cannot go on, with a hint (X5). */
 export function obstacleToOperation(intent: OperationIntent, rows: OperationRows): string | undefined {
   const taken = intent.volumes.find(
-    (one) => one.status.operation?.conversion && one.status.phase === 'ready' && !isRefillable(one),
+    (one) => one.status.operation?.conversion && one.status.original && !isRefillable(one),
   );
   if (taken !== undefined) return `the volume ${taken.metadata.name} has data already`; // N3 of conversion.ts
   const app = usersAsApp(intent.volumes, rows);

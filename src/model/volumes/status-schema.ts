@@ -120,10 +120,10 @@ const originalSchema = conversionSchema.extend({
   marks: originalMarksSchema.optional().describe('Digests by which it is recognised under another path.'),
   view: pathViewSchema.optional().describe('What its path shows. Absent: the original, as up to 0.5.0.'),
   stage: z
-    .enum(['copied', 'tried'])
+    .enum(['copied', 'tried', 'returned'])
     .optional()
     .describe(
-      'The original may fill the volume again. copied: the volume has nothing that the original lacks; tried: an app has mounted it since, but has yet to work.',
+      'The original may fill the volume again. copied: the volume has nothing that the original lacks; tried: an app has mounted it since, but has yet to work; returned: its last user has left, and the path gets its files if it has shown them.',
     ),
 });
 

@@ -26,8 +26,11 @@ interface Idle {
 }
 
 interface Compared extends Idle {
-  /** `changed` also stands for one that is still in use, and for a path that has got its original back. `absent`: it has no files of its own. */
-  readonly state: 'same' | 'changed' | 'absent' | 'unknown';
+  /**
+   * `changed` also stands for one that is still in use, and for a path that has got its original back. `absent`: it has no files of its
+   * own. `diverged`: it has changed, but has not got the files of the volume before.
+   */
+  readonly state: 'same' | 'changed' | 'diverged' | 'absent' | 'unknown';
 }
 
 export interface Review {
@@ -62,7 +65,9 @@ export async function reviewIdleVolumes(
     original.node === node &&
     !isOtherVolume(source, original);
   const conflicts = all
-    .filter((one) => one.state === 'unknown' || (one.state === 'changed' && !mayRefill(one)))
+    .filter(
+      (one) => ['unknown', 'diverged'].includes(one.state) || (one.state === 'changed' && !mayRefill(one)),
+    )
     .map(conflictText);
   if (node === undefined || !changed.some(mayRefill)) return { plan, conflicts };
   const refilled = all
@@ -122,6 +127,13 @@ async function compare(planning: Planning, node: string, all: readonly Idle[]): 
     }));
   // An older agent gives up after a few seconds.
   const measures = nodes.some((one) => one.metadata.name === node && agentSupports(one, 'level6'));
+  const search = async ({ source, original }: Idle, returnedFrom?: string): Promise<Compared['state']> => {
+    const originals = [{ source, editedSince: original.readAt, measures, returnedFrom }];
+    const { edited, refusal, isPartlySearched } =
+      (await surveyOn(client, node, { originals }, lines)).findings[0] ?? {};
+    if (edited !== undefined) return 'changed';
+    return refusal !== undefined || isPartlySearched === true ? 'unknown' : 'same';
+  };
   const stateOf = async (one: Idle, finding: Finding | undefined): Promise<Compared['state']> => {
     const { source, original } = one;
     const { kind, isEmpty, isCovered, foreignMounts = [] } = finding ?? {};
@@ -133,17 +145,12 @@ async function compare(planning: Planning, node: string, all: readonly Idle[]): 
     if (writer !== undefined) throw stillRunning(writer, titleOf(one), node);
     // A new mount point or engine volume is no reason to give up data.
     if (isEmpty === true) return 'absent';
-    if (
-      writers.length > 0 ||
-      isOtherVolume(source, original) ||
-      (original.view === 'original' && original.stage)
-    )
-      return 'changed';
-    const originals = [{ source, editedSince: original.readAt, measures }];
-    const { edited, refusal, isPartlySearched } =
-      (await surveyOn(client, node, { originals }, lines)).findings[0] ?? {};
-    if (edited !== undefined) return 'changed';
-    return refusal !== undefined || isPartlySearched === true ? 'unknown' : 'same';
+    const isUndone = original.view === 'original' && original.stage !== undefined;
+    const state =
+      writers.length > 0 || isOtherVolume(source, original) || isUndone ? 'changed' : await search(one);
+    if (state !== 'changed' || original.stage !== 'returned') return state;
+    // The app may have run while the path could not show its volume.
+    return (await search(one, one.name)) === 'same' ? 'changed' : 'diverged';
   };
   const compared: Compared[] = [];
   for (const [at, one] of all.entries())
