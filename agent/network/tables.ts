@@ -71,9 +71,11 @@ export const correctTables = (): Promise<void> =>
     if (stale.length > 0) await load(Object.fromEntries(stale.map((table) => [table, loaded.get(table)])));
   });
 
+/** The owners of tables report an nft that fails. */
+const correct = (): void => void correctTables().catch(() => {});
+
 /** Corrects them now, and then periodically once this process has loaded any. Returns the function that ends this. */
 export function watchTables(): () => void {
-  const correct = (): void => void correctTables().catch(() => {}); // The owners of tables report an nft that fails.
   const timer = setInterval(() => loaded.size > 0 && correct(), agentLimits.dataPathCheckMs).unref();
   correct();
   return () => clearInterval(timer);

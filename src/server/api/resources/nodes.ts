@@ -3,11 +3,11 @@
 import { OrionError } from '../../../lib/errors.ts';
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
-import { drainRefusal, quorumWithout } from '../../../views/explain/quorum.ts';
+import { drainRefusal, quorumWithout, runsOn } from '../../../views/explain/quorum.ts';
 import { addressWithout, servicesWithout } from '../../control/machine-loss.ts';
 import { crowdedNodes } from '../../control/scheduler/crowding.ts';
 import { type ApiContext, sendJson } from '../context.ts';
-import { handle, type Handler } from '../handle.ts';
+import { type Call, handle, type Handler } from '../handle.ts';
 import { nodeSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
 import { needsLeader } from './live-status.ts';
@@ -48,15 +48,11 @@ export const nodeRoutes: readonly Handler[] = [
   handleMark(nodeSpec.witness, { kind: 'node.witness', witness: true }),
   handleMark(nodeSpec.unwitness, { kind: 'node.witness', witness: false }),
 
-  handle(nodeSpec.drain, async ({ context, params, readView, readPreconditions, readBody, write }) => {
-    const target = { name: params.name, ...readPreconditions() };
-    const { force = false, ...body } = await readBody();
-    const { nodes } = await readView();
-    const node = force ? undefined : nodes.get(params.name);
-    const cluster = node && (await readLeaderView(context, undefined));
-    const refusal = node && cluster && drainRefusal(node, [...nodes.values()], cluster);
-    if (refusal !== undefined) throw new OrionError('CONFLICT', refusal);
-    return write({ kind: 'node.drain', ...body, ...target });
+  handle(nodeSpec.drain, async (call) => {
+    const target = { name: call.params.name, ...call.readPreconditions() };
+    const { force = false, ...body } = await call.readBody();
+    if (!force) await assertSpared(target.name, call);
+    return call.write({ kind: 'node.drain', ...body, ...target });
   }),
 
   handle(nodeSpec.labels, async ({ params, readPreconditions, readBody, write }) => {
@@ -89,6 +85,18 @@ function handleMark(route: NamedRoute<'CordonBody'>, mark: Mark): Handler {
     await readFields();
     return write({ ...mark, ...target });
   });
+}
+
+/** Throws CONFLICT if the quorum needs the machine of this node. */
+async function assertSpared(
+  name: string,
+  { context, view, readView }: Pick<Call, 'context' | 'view' | 'readView'>,
+): Promise<void> {
+  const node = view.nodes.get(name);
+  if (node === undefined || !context.controlPlane.cluster().peers.some((peer) => runsOn(peer, node))) return;
+  const [{ nodes }, cluster] = await Promise.all([readView(), readLeaderView(context, undefined)]);
+  const refusal = cluster && drainRefusal(node, [...nodes.values()], cluster);
+  if (refusal !== undefined) throw new OrionError('CONFLICT', refusal);
 }
 
 /** Returns undefined for a stale read on a follower, which must work without a leader. */

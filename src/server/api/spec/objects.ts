@@ -328,7 +328,6 @@ export const nodeSpec = {
     summary: 'Move the replicas of a node to other nodes',
     description:
       'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress. Without `force`, returns 409 if the quorum needs its machine.',
-    errors: ['NOT_FOUND', 'CONFLICT', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
     body: { schema: 'DrainBody', required: false },
   }),
   trust: update('Node', 'trust', {
