@@ -3,12 +3,13 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { findHome, type Planning } from '../../src/cli/commands/services/protect/home.ts';
+import { reviewIdleVolumes } from '../../src/cli/commands/services/protect/idle-volumes.ts';
 import { planOn } from '../../src/cli/commands/services/protect/planner.ts';
 import { notesOnUnreachedData } from '../../src/cli/commands/services/protect/unreached-data.ts';
 import { LiveLines } from '../../src/cli/output/live-lines.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { Node } from '../../src/model/objects.ts';
+import type { Node, Volume } from '../../src/model/objects.ts';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
 import { ComposeApp } from '../importing/compose-app.ts';
@@ -127,3 +128,40 @@ test.each([undefined, true])(
     expect(text).toMatch(isAsked ? /files: \S*key/ : /source: \S*key/);
   },
 );
+
+test.each<[string, { stage?: string; edited?: string; bytes?: number }, RegExp]>([
+  ['is kept if its original is unchanged', { stage: 'copied' }, /^$/],
+  ['is filled again from a changed original', { stage: 'tried', edited: 'a' }, /^shop-db$/],
+  [
+    'needs a choice if its app has worked',
+    { edited: 'a' },
+    /orion volume import shop-db --from a:docker:shop_db/,
+  ],
+  ['needs a choice if its original has shrunk', { stage: 'copied', edited: 'a', bytes: 1 }, /may lack data/],
+  ['needs the space for a second copy', { stage: 'copied', edited: 'a', bytes: 500 }, /more space/],
+])('a converted volume that nothing mounts %s', async (_title, { stage, edited, bytes = 50 }, expected) => {
+  const planning = planningOf({ a: both }, 'a');
+  const home = await findHome(planning, undefined);
+  const client: Pick<OrionClient, 'survey'> = {
+    survey: async () => ({
+      findings: [{ kind: 'directory', edited, bytes }],
+      isMeasuring: false,
+      spareBytes: 100,
+    }),
+  };
+  const original = { app: 'shop', node: 'a', source: { kind: 'docker', volume: 'shop_db' }, stage };
+  const volume: object = {
+    metadata: { name: 'shop-db' },
+    spec: {},
+    status: { original, usedBy: [], sizeBytes: 50 },
+  };
+  const plan = { node: 'a', rows: [], fates: new Map(), conversions: [], offers: [], hasChoices: false };
+  const outcome = await reviewIdleVolumes(
+    { ...planning, nodes: [], client: client as OrionClient },
+    { home, plan, volumes: [volume as Volume] },
+  ).then(
+    (review) => [...review.plan.conversions.map((one) => one.volume), ...review.conflicts].join(),
+    String,
+  );
+  expect(outcome).toMatch(expected);
+});

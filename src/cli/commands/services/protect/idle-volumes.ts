@@ -3,7 +3,8 @@
 //
 // I1. A volume whose original has changed is filled again, if N3 of src/model/volumes/conversion.ts allows that.
 // I2. So are then all on which the app was tried, since the data of an app must show one moment.
-// I3. Any other change is a *conflict*: each side may have what the other lacks, so only the user can choose.
+// I3. Any other change is a *conflict*: each side may have what the other lacks, so only the user can choose. So is an original with
+//     less than half of its volume's size, such as a new checkout of the project.
 
 import { type ProtectionPlan, type Row, stillRunning } from '../../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
@@ -21,6 +22,7 @@ interface Idle {
   readonly name: string;
   readonly disk: string | undefined;
   readonly original: Original;
+  readonly sizeBytes: number;
   /** Where the project has that data now. */
   readonly source: Exclude<OriginalSource, { kind: 'image' }>;
 }
@@ -31,6 +33,11 @@ interface Compared extends Idle {
    * own. `diverged`: it has changed, but has not got the files of the volume before.
    */
   readonly state: 'same' | 'changed' | 'diverged' | 'absent' | 'unknown';
+}
+
+interface Measured extends Idle {
+  /** Of the original. */
+  readonly bytes: number;
 }
 
 export interface Review {
@@ -70,12 +77,18 @@ export async function reviewIdleVolumes(
     )
     .map(conflictText);
   if (node === undefined || !changed.some(mayRefill)) return { plan, conflicts };
-  const refilled = all
+  const outdated = all
     .filter(mayRefill)
     .filter(({ state, original }) => state === 'changed' || (state === 'same' && original.stage === 'tried')); // I2
-  const rows = await measuredRows(planning, node, refilled);
-  const conversions = [...plan.conversions, ...refilled.map(conversionOf)];
-  return { plan: { ...plan, node, rows: [...plan.rows, ...rows], conversions }, conflicts };
+  const originals = outdated.map(({ source, disk }) => ({ source, disk, measures: true }));
+  const survey = await surveyOn(planning.client, node, { originals }, planning.lines);
+  const measured = outdated.map((one, at) => Object.assign({ bytes: survey.findings[at]?.bytes ?? 0 }, one));
+  const shrunk = measured.filter(({ bytes, sizeBytes }) => 2 * bytes < sizeBytes); // I3
+  if (shrunk.length > 0) return { plan, conflicts: [...conflicts, ...shrunk.map(conflictText)] };
+  assertSpace(measured, node, survey);
+  const rows = [...plan.rows, ...measured.map(rowOf)];
+  const conversions = [...plan.conversions, ...measured.map(conversionOf)];
+  return { plan: { ...plan, node, rows, conversions }, conflicts };
 }
 
 /** After `docker compose down`, a container gets a new anonymous volume, which has none of the earlier data. */
@@ -94,7 +107,7 @@ function idleOf(
   ]);
   const moved = movedPaths(pathsOf(volumes, app), data.converted, localNode);
   return volumes.flatMap(
-    ({ metadata: { name }, spec: { disk }, status: { original, usedBy } }): Idle | [] => {
+    ({ metadata: { name }, spec: { disk }, status: { original, usedBy, sizeBytes = 0 } }): Idle | [] => {
       if (original === undefined || original.source.kind === 'image' || usedBy.length > 0) return [];
       // In the plan of an adoption, the app that owns it has yet to fill it again.
       if (stopped !== undefined && original.app !== app) return [];
@@ -106,7 +119,7 @@ function idleOf(
         first.kind === 'path'
           ? { ...first, path: (original.stage && moved[name]) ?? first.path }
           : { ...first, volume: sources?.get(name) ?? first.volume };
-      return { name, disk, original, source };
+      return { name, disk, original, sizeBytes, source };
     },
   );
 }
@@ -167,7 +180,7 @@ function conflictText(one: Compared): string {
   const hint = original.isFile
     ? `save the volume with \`orion volume export ${name}\`, and run \`orion delete volume ${name}\``
     : `run \`orion volume import ${name} --from ${from}\``;
-  return `${title} has changed ${since}, and may lack what the app has written there. To use its files, ${hint}.`;
+  return `${title} has changed ${since}, and may lack data that the volume has. To use its files, ${hint}.`;
 }
 
 function conversionOf({ name, disk, source, original }: Idle): Converted {
@@ -176,15 +189,8 @@ function conversionOf({ name, disk, source, original }: Idle): Converted {
 }
 
 /** Throws CONFLICT if they do not fit next to their earlier copies. */
-async function measuredRows(
-  { client, lines }: Planning,
-  node: string,
-  all: readonly Idle[],
-): Promise<readonly Row[]> {
-  const originals = all.map(({ source, disk }) => ({ source, disk, measures: true }));
-  const survey = await surveyOn(client, node, { originals }, lines);
-  const sized = all.map((one, at) => ({ ...one, bytes: survey.findings[at]?.bytes ?? 0 }));
-  for (const [disk, own] of groupBy(sized, (one) => one.disk)) {
+function assertSpace(all: readonly Measured[], node: string, survey: Survey): void {
+  for (const [disk, own] of groupBy(all, (one) => one.disk)) {
     const lacking = own.reduce((sum, { bytes }) => sum + bytes, 0) - Math.max(0, spareOn(disk, survey));
     if (lacking > 0)
       throw new OrionError(
@@ -192,13 +198,14 @@ async function measuredRows(
         `The volumes from earlier are outdated, and ${node} needs ${formatBytes(lacking)} more space for new copies. \`orion delete volume NAME\` frees theirs: ${own.map(({ name }) => name).join(', ')}. Nothing was changed.`,
       );
   }
-  return sized.map((one) => ({
-    title: titleOf(one),
-    bytes: one.bytes,
-    result: `copied again into the volume ${one.name}; the outdated copy stays in its history`,
-    conversion: conversionOf(one),
-  }));
 }
+
+const rowOf = (one: Measured): Row => ({
+  title: titleOf(one),
+  bytes: one.bytes,
+  result: `copied again into the volume ${one.name}; the outdated copy stays in its history`,
+  conversion: conversionOf(one),
+});
 
 const spareOn = (disk: string | undefined, { spareBytes, disks = [] }: Survey): number =>
   disk === undefined ? spareBytes : (disks.find((one) => one.disk === disk)?.spareBytes ?? Infinity);
