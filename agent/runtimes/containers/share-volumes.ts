@@ -4,6 +4,7 @@
 // V2. An engine keeps the options of a volume that exists, so the name depends on them.
 // V3. No such volume is removed: an engine that has lost count of its mounts would delete the files of the share.
 
+import { isIPv6 } from 'node:net';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 
@@ -27,7 +28,11 @@ export interface ShareVolume {
 export const shareVolumesOf = ({ container, usedSecrets }: Workload): readonly ShareVolume[] =>
   (container?.shares ?? []).map(
     ({ type, device, options, password, target, readOnly = false, noCopy = false }) => {
-      const DriverOpts = { type, device, ...(options !== undefined && { o: options }) };
+      const DriverOpts = {
+        type,
+        device: withServer(device, options),
+        ...(options !== undefined && { o: options }),
+      };
       const version = password && usedSecrets?.versions[password];
       const Name = prefix + hash128(JSON.stringify([DriverOpts, password, version])); // V2
       return {
@@ -43,6 +48,13 @@ export const shareVolumesOf = ({ container, usedSecrets }: Workload): readonly S
       };
     },
   );
+
+/** Compose files write `:/export` with the option `addr`. That is enough for Docker, but Podman runs mount.nfs, which ignores it. */
+function withServer(device: string, options = ''): string {
+  const server = /(?:^|,)addr=([^,]+)/.exec(options)?.[1];
+  if (server === undefined || !device.startsWith(':/')) return device;
+  return (isIPv6(server) ? `[${server}]` : server) + device;
+}
 
 /** A comma in a password is doubled, as mount.cifs(8) describes. */
 export function withPassword(body: ShareVolume['body'], password: string): ShareVolume['body'] {
