@@ -19,7 +19,7 @@ import { hangs } from '../../shares/shares.ts';
 export interface SandboxOptions {
   /** An empty directory, for the mounts. */
   readonly base: string;
-  /** The directory `source` appears at the real path `target`, and is the only one that can be changed. */
+  /** The directory `source` appears at the real path `target` with its mounts, and is the only one that can be changed. */
   readonly shared: { readonly source: string; readonly target: string };
   /** Further real paths at which `source` appears, and hides the node's files. */
   readonly aliases?: readonly string[];
@@ -76,7 +76,7 @@ mkdir -p "$root$own"
 chown "$uid" "$root$own"
 for point in "$target" "$@"; do
   mkdir -p "$root$point"
-  mount --bind "$source" "$root$point"
+  mount --rbind "$source" "$root$point"
 done
 exec chroot "$root" /bin/sh -c 'echo "$0"; exec 2> /dev/null; read -r _' "$pid $nsenter"`;
 
