@@ -85,6 +85,13 @@ const onMachines = (suite: Suite) =>
 const machines = (name: string, scenarios: string, cores = 1) =>
   onMachines(program(name, `machines/main.js ${scenarios}`, cores));
 
+/** An emulated machine, whose nodes count as down if it gets no CPU for a few seconds. */
+const onDebianKernel = (name: string, options = ''): Suite =>
+  needing('debian-kernel podman', {
+    ...program(name, `debian/main.js ${name} ${options}`.trim(), allCores),
+    timeout: '75m',
+  });
+
 /** Repeats tests of Podman's suites, to which their files belong, on another engine (test/apps/engine-name.ts). */
 function onEngine(engine: string, name: string, files: readonly string[], workers = 1): Suite {
   const suite = tests(`${name}-${engine}`, [...files, ...filesIn('apps', 'engine')], workers);
@@ -150,6 +157,10 @@ export const groups: readonly Group[] = [
         program(`sync-cuts-${words.split(' ')[0]}`, `sync/cuts-main.js ${words}`, allCores),
       ),
     ),
+    ...['zfs-cloning', 'zfs-plain'].map((name) =>
+      withSizes({ CUTS: [2, 12] }, onDebianKernel(name, '--cuts $CUTS --seed $ORION_TEST_SEED')),
+    ),
+    onDebianKernel('shares'),
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',
@@ -159,7 +170,7 @@ export const groups: readonly Group[] = [
       'file-systems podman postgres',
       withSizes({ COPIES: [24, 200] }, tests('pausing', ['test/pausing/'])),
     ),
-    needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'], 2)),
+    needing('file-systems rest-server restic restic-current', tests('volumes', ['test/volumes/'], 2)),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     withCores(
       1,

@@ -19,6 +19,23 @@ export const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, 
 
 export const agentDirectory = '/var/lib/orion';
 
+/** Runs a script in the shell that a guest serves, and returns its output. Throws if it fails. */
+export async function runOn(host: string, script: string): Promise<string> {
+  const socket = createConnection({
+    host,
+    port: 2_000,
+    signal: AbortSignal.timeout(300_000),
+  });
+  socket.write(`(set -e\n${script}\n) < /dev/null 2>&1; echo "[status $?]"; exit\n`);
+  let text = '';
+  for await (const part of socket) {
+    const [, output, status] = /^(.*)\[status (\d+)\]\n$/s.exec((text += String(part))) ?? [];
+    if (status === '0') return output?.trim() ?? '';
+    if (status !== undefined) break;
+  }
+  throw new Error(`${host}: ${script}: ${text}`);
+}
+
 interface GuestSetup {
   readonly fileSystem: FileSystem;
   readonly hasPodman: boolean;
@@ -131,20 +148,8 @@ export class Guest {
   }
 
   /** Runs a script as root, and returns its output. Throws if it fails. */
-  async run(script: string): Promise<string> {
-    const socket = createConnection({
-      host: this.address,
-      port: 2_000,
-      signal: AbortSignal.timeout(300_000),
-    });
-    socket.write(`(set -e\n${script}\n) < /dev/null 2>&1; echo "[status $?]"; exit\n`);
-    let text = '';
-    for await (const part of socket) {
-      const [, output, status] = /^(.*)\[status (\d+)\]\n$/s.exec((text += String(part))) ?? [];
-      if (status === '0') return output?.trim() ?? '';
-      if (status !== undefined) break;
-    }
-    throw new Error(`${this.name}: ${script}: ${text}`);
+  run(script: string): Promise<string> {
+    return runOn(this.address, script);
   }
 
   /** It stays away until {@link startAgent}. SIGUSR2 is the shutdown of its machine. */
