@@ -38,7 +38,7 @@ const isolated = {
     'test/state/{hash-portions,new-feature,stored}.test.ts',
   ],
   integration: [
-    'test/agent/{backup-turns,gpus,image-cleanup,runtimes,saved-rules,workloads}.test.ts',
+    'test/agent/{backup-turns,gpus,image-cleanup,runtimes,saved-rules,share-probe,workloads}.test.ts',
     'test/agent/containers/*.test.ts',
     'test/cli/{files,sources}.test.ts',
     'test/install/*.test.ts',

@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Workload } from '../../src/model/objects.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
@@ -209,9 +210,10 @@ test('secrets are masked in the results of hooks, in health checks, and in the e
   const { pid = 0 } = await leader.status('a', { state: 'running' });
   writeFileSync(join(path, 'crash'), '');
   await until('it has crashed', () => !isPidAlive(pid));
-  // With credentials, the next agent would speak TLS. It reads them before its first await.
+  // With credentials, the next agent would speak TLS. It reads them in this turn of the event loop.
   renameSync(credentials, `${credentials}.away`);
   const starting = agentFor(leader, { dataDir: first.dataDir });
+  await setImmediate();
   renameSync(`${credentials}.away`, credentials);
   await starting;
   expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/);
