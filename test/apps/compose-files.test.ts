@@ -153,16 +153,16 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     test('a start after Compose has run again copies each kind of data again, unless the app has worked', async () => {
       const defineWith = (more: object): void =>
         define(
-          'wiki',
+          'lore',
           ['db:/db', '/cache', './files:/files'],
           { image: withVolume, network_mode: 'none', ...more },
           { volumes: { db: {} } },
         );
       const files = '/db/a /cache/a /files/a /uploads/a';
       const writeUnderCompose = async (text: string): Promise<void> => {
-        await compose('wiki', 'up', '-d');
+        await compose('lore', 'up', '-d');
         await compose(
-          'wiki',
+          'lore',
           'exec',
           '-T',
           'web',
@@ -170,32 +170,32 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
           '-c',
           `for f in ${files}; do echo ${text} > $f; done`,
         );
-        await compose('wiki', 'stop');
+        await compose('lore', 'stop');
       };
       const deleteApp = async (): Promise<void> => {
-        await outputOf(lab.orion('delete', 'app', 'wiki', '--yes'));
+        await outputOf(lab.orion('delete', 'app', 'lore', '--yes'));
         await lab.cluster.until(
           'its containers are gone',
           () =>
             lab.node.engine
-              .cli('ps', '-a', '--format={{.Labels}}', '--filter=name=wiki')
+              .cli('ps', '-a', '--format={{.Labels}}', '--filter=name=lore')
               .includes('orion.') === false,
         );
       };
       defineWith({ healthcheck: { test: 'false', interval: '1s' } });
       await writeUnderCompose('monday');
-      await expectRefusal('wiki', /copied into the volume/, '--timeout=3s');
+      await expectRefusal('lore', /copied into the volume/, '--timeout=3s');
       await deleteApp();
 
       defineWith({});
       await writeUnderCompose('tuesday');
-      await start('wiki');
-      expect(await inApp('wiki', `cat ${files}`)).toBe('tuesday\n'.repeat(4));
-      expect(await outputOf(lab.orion('volume', 'history', 'wiki-db'))).toContain('superseded');
+      await start('lore');
+      expect(await inApp('lore', `cat ${files}`)).toBe('tuesday\n'.repeat(4));
+      expect(await outputOf(lab.orion('volume', 'history', 'lore-db'))).toContain('superseded');
 
       await deleteApp();
       await writeUnderCompose('wednesday');
-      await expectRefusal('wiki', /wiki_db on \S+ has changed since[^]*orion volume import wiki-db/, '--yes');
+      await expectRefusal('lore', /lore_db on \S+ has changed since[^]*orion volume import lore-db/, '--yes');
     });
 
     /** A project that has written to a named volume and to a directory under Compose. */
