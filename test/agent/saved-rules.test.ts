@@ -15,7 +15,13 @@ import type { Carried } from '../../agent/network/published/plan.ts';
 import { rulesOf as portRulesOf } from '../../agent/network/published/rules.ts';
 import { HeldTable } from '../../agent/network/strict/held-table.ts';
 import { strictRulesOf } from '../../agent/network/strict/rules.ts';
-import { bootTag, correctTables, replaceTable, replaceTables } from '../../agent/network/tables.ts';
+import {
+  bootTag,
+  checkTables,
+  correctTables,
+  replaceTable,
+  replaceTables,
+} from '../../agent/network/tables.ts';
 import {
   closeBridges,
   closeSharedBridge,
@@ -45,6 +51,10 @@ vi.mock('../../agent/address/link.ts', () => ({ macvlan: 'vip-orion', macOf: () 
 
 /** All later commands run in a new network namespace. */
 async function boot(): Promise<void> {
+  // In a process that has loaded the real tools, the tests would change the firewall of this machine.
+  const run = (machine.run = vi.fn<() => string>());
+  await checkTables({});
+  expect(run).toHaveBeenCalled();
   const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
   onTestFinished(() => void holder.kill());
   await once(holder.stdout, 'data');
