@@ -92,7 +92,7 @@ async function write(directory: string, text: string): Promise<void> {
 describe.skipIf(process.platform !== 'linux')('the path of a deleted app', () => {
   test('fills its volume again only if it has got all files of that volume', async () => {
     const { path, data, review, request } = machine();
-    const refusal = { refills: 0, conflicts: [expect.stringContaining('may lack what the app has written')] };
+    const refusal = { refills: 0, conflicts: [expect.stringContaining('may lack data that the volume has')] };
     await write(path, 'february');
     expect(await review()).toEqual(refusal);
 
