@@ -17,7 +17,9 @@ test.skipIf(!isRoot)('a volume that is a mount, as the overlay on a copy is, has
     const own = { path: '/run/secrets-of-test', uid: 0 };
     const sandbox = await openSandbox({ base, shared: { source, target }, own, paths: [] });
     const read = run([...sandbox.prefix(target), 'cat', 'data/photo'], quickTool);
-    expect(await read.finally(() => sandbox.close())).toBe('lake');
+    const text = await read.catch(String);
+    await sandbox.close();
+    expect(text).toBe('lake');
   } finally {
     await run(['umount', data], quickTool);
   }

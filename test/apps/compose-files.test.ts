@@ -177,9 +177,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         await lab.cluster.until(
           'its containers are gone',
           () =>
-            lab.node.engine
-              .cli('ps', '-a', '--format={{.Labels}}', '--filter=name=lore')
-              .includes('orion.') === false,
+            !lab.node.engine.cli('ps', '-a', '--format={{.Labels}}', '--filter=name=lore').includes('orion.'),
         );
       };
       defineWith({ healthcheck: { test: 'false', interval: '1s' } });

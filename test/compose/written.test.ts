@@ -25,7 +25,7 @@ function servicesIn(files: Readonly<Record<string, string>>): Record<string, Rec
 const words =
   `0o022 0X1F 0b1 0022 1_000 _1 1e3 1:30 .inf .NaN +1 ~ null Null yes No on y << = 2001-12-14 --- ... - ? : # & * ! | > ' " \\ \\n \\0 % @ \`
   $ $$ $A \${A} \${A:?x} { } [ ] ,`.split(/\s+/);
-const characters = [...' \t\n\r\u001b\u007f\u0085\u009f\u00a0\u2028\u2029\ufeff\uffff😀'];
+const characters = Array.from(' \t\n\r\u001b\u007f\u0085\u009f\u00a0\u2028\u2029\ufeff\uffff😀');
 const text = fc.oneof(
   fc.constantFrom(...words),
   fc.string({ unit: fc.constantFrom(...words, ...characters), maxLength: 5 }),
@@ -56,8 +56,7 @@ describe.skipIf(!existsSync(program))('Compose reads', () => {
         const files = replaces
           ? { 'compose.yaml': first, 'compose.override.yaml': written }
           : { 'compose.yaml': written };
-        const { environment, labels, command, user } =
-          servicesIn(files as Record<string, string>)['web'] ?? {};
+        const { environment, labels, command, user } = servicesIn(files)['web'] ?? {};
         expect({ environment, labels, command, user }).toEqual(web);
       }),
       { numRuns: 20, endOnFailure: true },
