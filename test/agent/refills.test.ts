@@ -4,11 +4,13 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { checksumOf, findEdit, seal } from '../../agent/volumes/conversion/edits.ts';
 import { Surveyor } from '../../agent/volumes/conversion/survey.ts';
 import { HostPaths } from '../../agent/volumes/host-paths/host-paths.ts';
 import { ask, type Wish } from '../../agent/volumes/host-paths/request.ts';
 import { reviewIdleVolumes } from '../../src/cli/commands/services/protect/idle-volumes.ts';
 import type { SurveyBody } from '../../src/model/volumes/conversion-schema.ts';
+import { quickTool } from '../../src/platform/process/run.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 import { until } from '../e2e/until.ts';
 
@@ -77,7 +79,7 @@ function machine() {
   }
 
   const request = (wish: Wish): Promise<unknown> => ask({ agentDirectory, uid, order, wish });
-  return { path, data, volume, hostPaths, review, request };
+  return { agentDirectory, path, data, volume, hostPaths, review, request };
 }
 
 /** File times lag behind the clock. */
@@ -88,6 +90,21 @@ async function write(directory: string, text: string): Promise<void> {
     return fs.statSync(file).ctimeMs > beforeMs + 1;
   });
 }
+
+test.skipIf(process.platform !== 'linux')(
+  'a write is found although the clock was ahead at the conversion',
+  async () => {
+    const { agentDirectory, path } = machine();
+    const moment = { agentDirectory, path, time: new Date(Date.now() + 86_400_000).toISOString() };
+    seal(moment, await checksumOf(path, quickTool));
+    expect(await findEdit(moment, quickTool)).toEqual({});
+    await write(path, 'february');
+    expect(await findEdit(moment, quickTool)).toEqual({ edited: path });
+    // An import has read it again.
+    const time = new Date(Date.now() + 60_000).toISOString();
+    expect(await findEdit({ ...moment, time }, quickTool)).toEqual({});
+  },
+);
 
 describe.skipIf(process.platform !== 'linux')('the path of a deleted app', () => {
   test('fills its volume again only if it has got all files of that volume', async () => {

@@ -21,6 +21,7 @@ import { stageMove } from '../orders/moved-original.ts';
 import type { Task } from '../orders/tasks.ts';
 import { dataName } from '../paths.ts';
 import type { Work } from '../replication/jobs.ts';
+import { checksumOf, seal } from './edits.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
 import { readMarks } from './recognition.ts';
 
@@ -47,8 +48,7 @@ export function conversions(options: Options): VolumeExtension {
         if (step !== 'finishing')
           return [{ ...about, step: 'preparing', run: (work) => copyWhileRunning(filling, work, options) }];
         const finishing: Task['run'] = async (work) => {
-          await finish(filling, work, options);
-          const generation = { epoch: 1, number: 1, time: new Date().toISOString() };
+          const generation = { epoch: 1, number: 1, time: await finishAndSeal(filling, work, options) };
           const { source } = filling;
           const marks =
             source.kind === 'path' ? await readMarks(nodeId, source.path, work.signal) : undefined;
@@ -76,6 +76,18 @@ async function copyWhileRunning(filling: Filling, work: Work, options: Options):
   const { path } = await findChecked(filling, options);
   if (filling.isFile !== true && !isMovedByRename(filling, path, options))
     await copyOriginal(filling, { from: path, isFinal: false }, work, options.host);
+}
+
+/** Returns the time since which a change of the original is not in the volume. */
+async function finishAndSeal(filling: Filling, work: Work, options: Options): Promise<string> {
+  await finish(filling, work, options);
+  const time = new Date().toISOString();
+  if (filling.isMove !== true) {
+    const { path } = await findOriginal(filling.source, options);
+    const checksum = await checksumOf(path, { ...bulkTool, signal: work.signal });
+    seal({ agentDirectory: options.agentDirectory, path, time }, checksum);
+  }
+  return time;
 }
 
 /**

@@ -8,8 +8,7 @@ import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { Finding, SurveyBody } from '../../../src/model/volumes/conversion-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';
-import { unlessSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
-import { bulkTool, quickTool, run, tryRun } from '../../../src/platform/process/run.ts';
+import { bulkTool, quickTool, tryRun } from '../../../src/platform/process/run.ts';
 import type { BodyOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
 import type { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
@@ -19,14 +18,13 @@ import { MissingSource, resolved } from '../history/import-source.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { spareBytesIn } from '../space.ts';
 import { foreignMountsOf, leftoversOf, listForeign, type LocatedMount, locateMounts } from './containers.ts';
+import { type Edit, findEdit } from './edits.ts';
 import { Measurements, waitMs } from './measurements.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
 import { findFormers } from './recognition.ts';
 import { contains, findHardLinked, type ResolvedPath, resolvePath } from './sharing.ts';
 
 type RequestedOriginal = SurveyBody['originals'][number];
-
-type Edit = Pick<Finding, 'edited' | 'isPartlySearched'>;
 
 /** What all findings of one survey need. */
 interface Others {
@@ -106,7 +104,7 @@ export class Surveyor {
       if (editedSince !== undefined) {
         // The return of a path has renamed its files.
         const since = record !== undefined && record.time > editedSince ? record.time : editedSince;
-        return { kind, ...(await (measures ? this.#editOf(path, since) : findQuickly(path, since))) };
+        return { kind, ...(await (measures ? this.#editOf(path, since) : this.#quickEditOf(path, since))) };
       }
       const location = await resolvePath(path);
       const found: Finding = {
@@ -142,11 +140,18 @@ export class Surveyor {
     }
   }
 
-  async #editOf(path: string, since: string): Promise<Edit> {
-    const found = await this.#edits.resultOf(JSON.stringify([path, since]), (signal) =>
-      findEdit(path, since, { ...bulkTool, signal }),
+  async #editOf(path: string, time: string): Promise<Edit> {
+    const { agentDirectory } = this.#surroundings;
+    const found = await this.#edits.resultOf(JSON.stringify([path, time]), (signal) =>
+      findEdit({ agentDirectory, path, time }, { ...bulkTool, signal }),
     );
     return found ?? { isPartlySearched: true };
+  }
+
+  #quickEditOf(path: string, time: string): Promise<Edit> {
+    const { agentDirectory } = this.#surroundings;
+    const options = { ...quickTool, timeoutMs: waitMs };
+    return findEdit({ agentDirectory, path, time }, options).catch(() => ({ isPartlySearched: true }));
   }
 
   /** The places for volumes that are on the file system of `location`. */
@@ -211,27 +216,3 @@ function assertNoLinks(root: string, realRoot: string, inner: readonly string[])
       throw new Error(`${path} is a link to ${real}: mount that path instead`);
   }
 }
-
-/** The first file that has changed since `time`, or else the first directory. */
-async function findEdit(path: string, time: string, options: Parameters<typeof run>[1]): Promise<Edit> {
-  for (const type of ['f', 'd']) {
-    const command = [
-      'find',
-      path,
-      '-xdev',
-      ...unlessSnapshots,
-      '-type',
-      type,
-      '-newerct',
-      time,
-      '-print0',
-      '-quit',
-    ];
-    const found = await run(command, options);
-    if (found !== '') return { edited: found.slice(0, -1) };
-  }
-  return {};
-}
-
-const findQuickly = (path: string, time: string): Promise<Edit> =>
-  findEdit(path, time, { ...quickTool, timeoutMs: waitMs }).catch(() => ({ isPartlySearched: true }));
