@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { CommandResult } from '../../src/model/command.ts';
 import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import type { Converted } from '../../src/model/volumes/conversion-schema.ts';
-import { usesOriginalLabel } from '../../src/model/volumes/conversion.ts';
+import { adoptedLabel, usesOriginalLabel } from '../../src/model/volumes/conversion.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { OperationWorld } from './operation-world.ts';
 
@@ -233,6 +233,18 @@ test('an app that has stayed for long keeps its data, although it has never been
   world.run({ kind: 'app.delete', name: 'shop' });
   await world.settle();
   expect(begin(world, [rows])).toMatchObject({ message: expect.stringMatching(/has data already/) });
+});
+
+test.each([
+  ['keeps its data', {}, undefined],
+  ['may return to Compose during its adoption', { [adoptedLabel]: 'n1' }, 'tried'],
+])('an app of which only one service has been ready %s', async (_, labels, stage) => {
+  const world = await converted(rows);
+  world.crashes = ({ spec }) => spec.service === 'web';
+  await world.deployApp({ db: { ...onVolume['db'], labels }, web: { labels } }, { together: true });
+  const results = ['db', 'web'].map((name) => world.lab.state.revisionsOf(name)[0]?.result === 'complete');
+  expect(results).toEqual([true, false]);
+  expect(world.volume().original?.stage).toBe(stage);
 });
 
 test('a first copy goes on if its volume is created meanwhile, as on the peers of release 0.5.0', async () => {

@@ -4,7 +4,7 @@
 import type { Service, Volume } from '../../model/objects.ts';
 import { isJobMember } from '../../model/scheduling/app.ts';
 import { resultOf } from '../../model/services/progress.ts';
-import { isShown, provisionalLabel } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, isShown, provisionalLabel } from '../../model/volumes/conversion.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
 import { hasWorked } from '../../model/volumes/returning.ts';
 import type { Original } from '../../model/volumes/status-schema.ts';
@@ -38,7 +38,10 @@ function stageOf(overlay: Overlay, volume: Volume, original: Original): Original
   if (usedBy.length > 0) {
     if (original.stage === undefined) return undefined;
     const services = usersOf([volume], overlay).filter((one) => !isJobMember(one));
-    return hasWorked(services, overlay) ? undefined : 'tried';
+    // One ready service may have taken a user's writes. Only an adoption, which waits for all, returns to Compose from there by itself.
+    const hasServed = (one: Service): boolean =>
+      !(adoptedLabel in one.metadata.labels) && hasWorked([one], overlay);
+    return hasWorked(services, overlay) || services.some(hasServed) ? undefined : 'tried';
   }
   const formers = overlay.before('volume', volume.metadata.name)?.status.usedBy ?? [];
   if (formers.length === 0) return original.stage;
