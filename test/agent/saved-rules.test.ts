@@ -2,9 +2,9 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { startFinishing, startForwarding } from '../../agent/address/handover.ts';
 import { StandIn } from '../../agent/address/stand-in.ts';
@@ -183,27 +183,36 @@ describe.runIf(canHost)('a saved ruleset', () => {
     expect(save()).toBe(own);
   });
 
-  test('loads at a reload and at a boot, although it has a table that belongs to a process', async () => {
-    await boot();
-    const file = join(machine.directory, 'nftables.conf');
-    writeFileSync(file, '');
-    const renamed = vi.fn<() => void>();
-    const held = new HeldTable('orion_held', join(machine.directory, 'held'), renamed, [file]);
-    onTestFinished(() => held.remove());
-    await held.load('chain rules {}');
-    restore(firewall);
-    const saved = `flush ruleset\n${save()}`;
-    expect(() => restore(saved)).toThrow('not permitted');
-    writeFileSync(file, saved);
-    await expect.poll(() => renamed).toHaveBeenCalled();
-    await held.load('chain rules {}');
-    restore(saved);
-    const tables = (): string => machine.run(['nft', 'list', 'tables']);
-    expect(tables()).toBe(`table inet ${held.name}\ntable inet filter\n`);
-    await boot();
-    restore(saved);
-    expect(tables()).toBe('table inet filter\n');
-  });
+  test.each([
+    ['nftables.conf', 'nftables.conf'],
+    ['nftables.d/all.nft', 'nftables.d'],
+  ])(
+    'loads from %s at a reload and at a boot, although it has a table that belongs to a process',
+    async (name, watched) => {
+      await boot();
+      const file = join(machine.directory, name);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, '');
+      const renamed = vi.fn<() => void>();
+      const held = new HeldTable('orion_held', join(machine.directory, 'held'), renamed, [
+        join(machine.directory, watched),
+      ]);
+      onTestFinished(() => held.remove());
+      await held.load('chain rules {}');
+      restore(firewall);
+      const saved = `flush ruleset\n${save()}`;
+      expect(() => restore(saved)).toThrow('not permitted');
+      writeFileSync(file, saved);
+      await expect.poll(() => renamed).toHaveBeenCalled();
+      await held.load('chain rules {}');
+      restore(saved);
+      const tables = (): string => machine.run(['nft', 'list', 'tables']);
+      expect(tables()).toBe(`table inet ${held.name}\ntable inet filter\n`);
+      await boot();
+      restore(saved);
+      expect(tables()).toBe('table inet filter\n');
+    },
+  );
 
   test.each(['flush ruleset', ''])('does not keep outdated rules after a reload with "%s"', async (head) => {
     await boot();

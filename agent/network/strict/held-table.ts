@@ -19,8 +19,22 @@ import { agentLimits } from '../../limits.ts';
 import { bootTag } from '../tables.ts';
 import { outputOf, toolOptions } from '../tools.ts';
 
-/** The files that distributions load at a boot or a reload. */
-const savedRulesets = ['/etc/nftables.conf', '/etc/nftables.nft', '/etc/sysconfig/nftables.conf'];
+/** The files that distributions load at a boot or a reload, and the directories that those include. */
+const savedRulesets = [
+  '/etc/nftables.conf',
+  '/etc/nftables.nft',
+  '/etc/sysconfig/nftables.conf',
+  '/etc/nftables',
+  '/etc/nftables.d',
+];
+
+/** Changes whenever the file, or a file in the directory, is saved. */
+function versionOf(path: string): string {
+  const statOf = (one: string): fs.Stats | undefined => fs.statSync(one, { throwIfNoEntry: false });
+  const files =
+    statOf(path)?.isDirectory() === true ? fs.readdirSync(path).map((name) => join(path, name)) : [path];
+  return String(files.map(statOf).map((stats) => [stats?.mtimeMs, stats?.size]));
+}
 
 export class HeldTable {
   readonly #stem: string;
@@ -39,10 +53,7 @@ export class HeldTable {
   }
 
   get name(): string {
-    const versions = this.#saved.map((path) => {
-      const stats = fs.statSync(path, { throwIfNoEntry: false });
-      return [stats?.mtimeMs, stats?.size];
-    });
+    const versions = this.#saved.map(versionOf);
     return `${this.#stem}_${hash128(`${bootTag()} ${String(versions)}`).slice(0, 8)}`;
   }
 
