@@ -23,6 +23,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Interpreters } from '../runtimes/interpreters.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
 import { userFileOf } from '../runtimes/process/shim.ts';
+import { diskRootsOf } from '../volumes/places/disk-records.ts';
 import { localIdOf } from './ids.ts';
 import { namedPathsOf } from './named-paths.ts';
 import { noTracingPrefix } from './no-tracing.ts';
@@ -220,7 +221,7 @@ export class AppUsers {
       ...mounts.map(({ source }) => source),
       ...(usedSecrets?.files ?? []).map((one) => one.path),
     ];
-    const ofAgent = [directory, fs.realpathSync(directory), memory, secrets];
+    const ofAgent = [directory, fs.realpathSync(directory), memory, secrets, ...diskRootsOf(directory)];
     const searched = (process.env['PATH'] ?? '').split(delimiter).filter(isAbsolute);
     const programs = [
       process.execPath,
