@@ -199,7 +199,8 @@ test('a replica stops as soon as its volume has a fault, without a poll', async 
   });
   const { message } = await owner.leader.status(
     'server',
-    (one) => one.state !== 'running' && one.message?.includes('db') === true,
+    // A slow start has reported that it waits for the volume.
+    (one) => one.state !== 'running' && /^(?!it waits).*db/.test(one.message ?? ''),
   );
   expect(message).toContain('older than the copy on node-2');
 });
@@ -383,7 +384,7 @@ test('a volume has no size while du cannot be spawned', async () => {
   const onChange = vi.fn<() => void>();
   const sizes = new Sizes(new VolumeDirectories(temporaryDirectory()), onChange);
   sizes.want([claim]);
-  await vi.advanceTimersToNextTimerAsync();
+  vi.advanceTimersToNextTimer();
   vi.useRealTimers();
   await expect.poll(() => onChange).toHaveBeenCalledOnce();
   sizes.close();
