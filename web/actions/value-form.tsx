@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import type { PutOptions } from '../../src/client/options.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
+import { withLineEndsOf } from '../../src/lib/line-ends.ts';
 import type { Certificate, Secret, Setting } from '../../src/model/objects.ts';
 import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
@@ -31,10 +32,11 @@ const textField = (name: string, label: string, text?: string): VNode => (
   </label>
 );
 
+const textOf = (before: Value['before']): string => (before?.kind === 'Setting' ? before.spec.data : '');
+
 function fieldsOf({ noun, before }: Value): readonly VNode[] {
   if (noun === 'secret') return [textField('data', 'Value (cannot be read back)')];
-  if (noun === 'setting')
-    return [textField('data', 'Value', before?.kind === 'Setting' ? before.spec.data : '')];
+  if (noun === 'setting') return [textField('data', 'Value', textOf(before))];
   return [textField('chain', 'Certificate chain (PEM)'), textField('key', 'Private key (PEM)')];
 }
 
@@ -53,7 +55,8 @@ export function ValueForm({ noun, before }: Value): VNode {
     const name = before?.metadata.name ?? field('name');
     const condition =
       before === undefined ? { ifNoneMatch: true } : { ifMatch: before.metadata.resourceVersion };
-    await writes[noun](name, field, condition).catch((error: unknown) => {
+    const typed: Field = (key) => withLineEndsOf(textOf(before), field(key));
+    await writes[noun](name, typed, condition).catch((error: unknown) => {
       if (!isOrionError(error, 'PRECONDITION_FAILED')) throw error;
       throw new Error(
         before === undefined
