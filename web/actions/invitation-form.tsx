@@ -9,6 +9,7 @@ import { invitationNotes } from '../../src/views/invitation-notes.ts';
 import { member } from '../federation/member.ts';
 import { readOrigins } from '../session/origins.ts';
 import { hub, useSession } from '../session/session.ts';
+import { CopyField } from '../ui/copy.tsx';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { withCode } from '../ui/text.tsx';
@@ -40,7 +41,7 @@ export function InvitationForm(): VNode {
 
 async function invite(field: Field, isRouted: boolean): Promise<void> {
   const name = field('name');
-  const ttlSeconds = field('ttl') === '' ? undefined : parseLifetime(field('ttl'), 'The lifetime');
+  const ttlSeconds = field('ttl') === '' ? undefined : parseLifetime(field('ttl'), 'Lifetime:');
   const { origins } = await readOrigins(isRouted);
   const link = await hub.inviteUser({ name, role: field('role') as Role, ttlSeconds });
   openDialog(`Invitation for ${name}`, () => <Created name={name} link={link} origins={origins} />);
@@ -56,15 +57,7 @@ function Created({ name, link, origins }: CreatedProps): VNode {
   const [origin, setOrigin] = useState(origins[0] ?? location.origin);
   return (
     <>
-      <label class="field">
-        Copy the link now. It is not shown again.
-        <input
-          class="mono"
-          readOnly
-          value={origin + link.path}
-          onFocus={(event) => event.currentTarget.select()}
-        />
-      </label>
+      <CopyField label="Copy the link now. It is not shown again." value={origin + link.path} />
       {origins.length > 1 && (
         <label class="field">
           Address that {name} can reach

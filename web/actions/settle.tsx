@@ -11,7 +11,7 @@ import { navigate } from '../router.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Close } from '../ui/notices.tsx';
-import { spans } from '../ui/text.tsx';
+import { prose } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { editProgram } from './forms.tsx';
 
@@ -82,6 +82,7 @@ function perform(effect: Effect): void {
   const { feed, world } = store;
   switch (effect.kind) {
     case 'write':
+      toast.set({ text: `${effect.write.what}…`, tone: 'dim', isPending: true });
       feed?.write(effect.write);
       break;
     case 'loss':
@@ -119,7 +120,7 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
     <>
       <div id="effects" aria-live="polite">
         {[...question.lines, ...(question.planned?.(plans).lines ?? [])].map((line) => (
-          <p>{spans([line])}</p>
+          <p>{prose([line])}</p>
         ))}
       </div>
       <footer class="row" onKeyDown={onKeyDown}>

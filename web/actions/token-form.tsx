@@ -5,6 +5,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { parseLifetime } from '../../src/lib/duration.ts';
 import { type TokenRole, tokenRoles } from '../../src/model/security/roles.ts';
 import { client } from '../session/session.ts';
+import { CopyField } from '../ui/copy.tsx';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { RoleField } from './role-field.tsx';
@@ -53,7 +54,7 @@ export function TokenForm(): VNode {
 }
 
 async function createToken(field: Field): Promise<void> {
-  const ttlSeconds = field('ttl') === '' ? undefined : parseLifetime(field('ttl'), 'The lifetime');
+  const ttlSeconds = field('ttl') === '' ? undefined : parseLifetime(field('ttl'), 'Lifetime:');
   const { token } = await client.createToken({
     name: field('name'),
     role: field('role') as TokenRole,
@@ -66,10 +67,7 @@ async function createToken(field: Field): Promise<void> {
   });
   openDialog(`Created token/${field('name')}`, () => (
     <>
-      <label class="field">
-        Copy the token now. It is not shown again.
-        <input class="mono" readOnly value={token} />
-      </label>
+      <CopyField label="Copy the token now. It is not shown again." value={token} />
       <footer class="row">
         <button class="primary" onClick={closeDialog}>
           Done

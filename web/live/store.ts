@@ -94,6 +94,7 @@ class Store {
       // Starting with the page's own client saves a probe.
       openClient: (peers) => (member === undefined && peers === hub.peers ? hub : clientOf(member, peers)),
       kinds: objectKinds.filter(mayRead),
+      screen: 'page',
       onInput: (input) => {
         if (input.kind === 'changes') this.#changes += input.changes.length;
         if (input.kind === 'stats') this.#skewMs = input.stats.at + input.stats.ageMs - Date.now();

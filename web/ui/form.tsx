@@ -1,11 +1,12 @@
-// A form in a dialog. After a failure it shows the error and keeps the input.
+// A form in a dialog. While it is being sent, it shows that and cannot be left. After a failure it shows the problems and keeps the input.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { failureText } from '../../src/views/live/failure-text.ts';
-import { printable } from '../../src/views/text.ts';
-import { closeDialog } from './modal.tsx';
+import { fieldIssueText } from '../../src/views/page-text.ts';
+import { FieldProblems } from './field-problems.tsx';
+import { closeDialog, holdDialog } from './modal.tsx';
 
 /** The submitted value of the field with this name. */
 export type Field = (name: string) => string;
@@ -14,6 +15,10 @@ interface FormProps {
   readonly verb: string;
   /** Closes the dialog, opens the next one, or throws. */
   readonly submit: (field: Field) => Promise<void> | void;
+  /** Shown while `submit` runs. */
+  readonly progress?: string;
+  /** Something is stored already, so leaving cancels nothing. */
+  readonly isSaved?: boolean;
   readonly children: ComponentChildren;
 }
 
@@ -21,22 +26,29 @@ interface FormProps {
 export function problemsOf(error: unknown): readonly string[] {
   const issues = isOrionError(error) ? error.issues : [];
   if (issues.length === 0) return [failureText(error, 'page')];
-  return issues.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+  return issues.map(fieldIssueText);
 }
 
-export function Form({ verb, submit, children }: FormProps): VNode {
+export function Form({ verb, submit, progress = 'Working…', isSaved, children }: FormProps): VNode {
   const [state, setState] = useState<{ readonly isBusy?: true; readonly problems?: readonly string[] }>({});
+  const { isBusy = false, problems = [] } = state;
+  const form = useRef<HTMLFormElement>(null);
+  const button = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => (isBusy ? holdDialog() : undefined), [isBusy]);
   const send = async (data: FormData): Promise<void> => {
-    if (state.isBusy) return;
+    if (isBusy) return;
+    button.current?.focus(); // A disabled field would lose the focus to the page.
     setState({ isBusy: true });
     try {
       await submit((name) => data.get(name) as string);
+      setState({});
     } catch (error) {
       setState({ problems: problemsOf(error) });
     }
   };
   return (
     <form
+      ref={form}
       class="stack"
       autocomplete="off"
       spellcheck={false}
@@ -45,17 +57,18 @@ export function Form({ verb, submit, children }: FormProps): VNode {
         void send(new FormData(event.currentTarget));
       }}
     >
-      {children}
-      {state.problems?.map((problem) => (
-        <p class="notice bad" role="alert">
-          {printable(problem)}
-        </p>
-      ))}
+      <fieldset class="stack form-fields" disabled={isBusy}>
+        {children}
+      </fieldset>
+      <FieldProblems form={form} problems={problems} />
       <footer class="row">
-        <button type="button" onClick={closeDialog}>
-          Cancel
+        <span class="dim" aria-live="polite">
+          {isBusy && progress}
+        </span>
+        <button type="button" disabled={isBusy} onClick={closeDialog}>
+          {isSaved ? 'Close' : 'Cancel'}
         </button>
-        <button class="primary" aria-disabled={state.isBusy}>
+        <button ref={button} class="primary" aria-disabled={isBusy}>
           {verb}
         </button>
       </footer>

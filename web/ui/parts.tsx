@@ -3,8 +3,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Tone } from '../../src/views/model/cells.ts';
 import { loadTone } from '../../src/views/model/glyphs.ts';
-import { printable } from '../../src/views/text.ts';
-import { capitalized } from './text.tsx';
+import { capitalized, withCode } from './text.tsx';
 
 export function Panel(props: {
   readonly title: string;
@@ -77,5 +76,5 @@ export function Meter(props: {
 }
 
 export const Empty = ({ text }: { readonly text: string }): VNode => (
-  <p class="empty dim">{capitalized(printable(text))}</p>
+  <p class="empty dim">{withCode(capitalized(text))}</p>
 );

@@ -11,7 +11,7 @@ import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { FilterField, usePage } from './paging.tsx';
 import { Empty } from './parts.tsx';
-import { Badge, capitalized, Link, spans } from './text.tsx';
+import { Badge, capitalized, Link, prose, spans } from './text.tsx';
 
 /** Columns that the model shows only on terminals wider than this are left to the page of each object. */
 const terminalWidth = 100;
@@ -140,5 +140,6 @@ function cellOf(row: Row, title: string, index: number): ComponentChildren {
   if (text === '' || text === '-') return null;
   if (index === 0 && row.ref !== undefined) return <Link to={row.ref} text={text} />;
   if (title === 'NODE' && store.world.nodes.has(text)) return <Link to={{ kind: 'Node', name: text }} />;
+  if (proseColumns.has(title) && title !== 'LABELS') return prose(line);
   return badgeColumns.has(title) ? <Badge text={text} tone={line[0]?.tone ?? 'plain'} /> : spans(line);
 }

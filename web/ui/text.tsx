@@ -4,6 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import type { Line, Span } from '../../src/views/model/cells.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
+import { messageParts, withNouns } from '../../src/views/page-text.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
 import { volumeNamesIn } from '../../src/views/volumes/volume-names.ts';
@@ -25,11 +26,15 @@ export const spans = (line: Line): ComponentChildren =>
     ),
   );
 
-/** A message of the leader, which has commands between backticks. */
+/** A message of the cluster, as a page shows it. */
 export const withCode = (text: string): ComponentChildren =>
-  printable(volumeNamesIn(store.world).inText(text))
-    .split('`')
-    .map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
+  messageParts(text, volumeNamesIn(store.world)).map((part, at) =>
+    at % 2 === 0 ? part : <code>{part}</code>,
+  );
+
+/** As `spans`, for a line that is a message, and not a text of the user. */
+export const prose = (line: Line): ComponentChildren =>
+  line.map((one) => (one.isUrl ? spans([one]) : <span class={one.tone}>{withCode(one.text)}</span>));
 
 export const Badge = ({ text, tone }: Span): VNode => <span class={`badge ${tone}`}>{printable(text)}</span>;
 
@@ -38,7 +43,7 @@ export const volumeText = (name: string): string => volumeNamesIn(store.world).o
 
 export const Link = ({ to, text = to.name }: { readonly to: Ref; readonly text?: string }): VNode => (
   <a class="name" href={pathOf(to)}>
-    {printable(to.kind === 'Volume' ? volumeText(to.name) : text)}
+    {printable(to.kind === 'Volume' ? volumeText(to.name) : withNouns(text))}
   </a>
 );
 

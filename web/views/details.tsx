@@ -12,7 +12,7 @@ import { printable } from '../../src/views/text.ts';
 import { useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { Panel } from '../ui/parts.tsx';
-import { Badge, Code, spans, Time } from '../ui/text.tsx';
+import { Badge, Code, prose, spans, Time, withCode } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
 /** The page has its own views of these sections, and of the field Cause. */
@@ -87,11 +87,14 @@ export function Details({ subject }: About): VNode {
   );
 }
 
+/** Other fields may have texts of the user, whose backticks stay. */
+const hasCommand = (value: Line): boolean => textOf(value).includes('`orion ');
+
 const Fields = ({ fields }: { readonly fields: readonly Line[] }): VNode => (
   <dl class="facts">
     {fields.map(([name, ...value]) => [
       name?.text.trim() && <dt>{printable(name.text)}</dt>,
-      <dd>{spans(value)}</dd>,
+      <dd>{hasCommand(value) ? prose(value) : spans(value)}</dd>,
     ])}
   </dl>
 );
@@ -116,7 +119,7 @@ const Conditions = ({
             <Time at={lastTransitionTime} />
           </p>
           {message.split('\n').map((line) => (
-            <p class="dim">{printable(line)}</p>
+            <p class="dim">{withCode(line)}</p>
           ))}
         </li>
       ))}

@@ -8,7 +8,7 @@ import { latestFirst, regardingText } from '../../src/views/pages/events.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Ago, Link } from '../ui/text.tsx';
+import { Ago, Link, withCode } from '../ui/text.tsx';
 
 const eventsMax = 6;
 
@@ -19,7 +19,7 @@ export function Regarding({ event }: { readonly event: Event }): VNode {
   return ref.kind === 'Peer' || objectOf(store.world, ref) ? (
     <Link to={ref} text={text} />
   ) : (
-    <span>{printable(text)}</span>
+    <span>{withCode(text)}</span>
   );
 }
 
@@ -46,7 +46,7 @@ export function LatestEvents({
                 <Ago at={event.status.lastSeen} />
               </span>
             </p>
-            <p class="dim">{printable(event.spec.message.split('\n')[0] ?? '')}</p>
+            <p class="dim">{withCode(event.spec.message.split('\n')[0] ?? '')}</p>
           </li>
         ))}
       </ul>

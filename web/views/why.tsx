@@ -1,7 +1,7 @@
 // The diagnosis of a service, replica, job or run: on its summary while it needs attention, and in full under "Why".
 
 import './why.css';
-import type { ComponentChildren, VNode } from 'preact';
+import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { NodeVerdict } from '../../src/model/scheduling/fit.ts';
 import { isErrorLine } from '../../src/model/services/output.ts';
@@ -16,7 +16,7 @@ import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Badge, capitalized } from '../ui/text.tsx';
+import { Badge, capitalized, withCode } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
 /** A diagnosis reads every replica of the cluster, so it is not computed for each render. */
@@ -91,11 +91,6 @@ function Cause({ state, needsAttention, cause, where, output, next, log, notes }
     </section>
   );
 }
-
-const withCode = (text: string): ComponentChildren =>
-  printable(text)
-    .split(/`([^`]+)`/)
-    .map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
 
 function Verdict({ node, fits, filters }: NodeVerdict): VNode {
   const passed = filters.filter((one) => one.passed);

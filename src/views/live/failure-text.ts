@@ -5,7 +5,7 @@ import { type ErrorCode, errorCodes, messageOf } from '../../lib/errors.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
 import type { Fetched } from '../model/response.ts';
 
-type Screen = 'terminal' | 'page';
+export type Screen = 'terminal' | 'page';
 type Advice = Readonly<Record<Screen, string>>;
 
 const again: Advice = { terminal: 'Try again in a moment.', page: 'Try again in a moment.' };

@@ -13,7 +13,7 @@ import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
-import { failureText, fetched } from './failure-text.ts';
+import { failureText, fetched, type Screen } from './failure-text.ts';
 import { StatusFeed } from './status-feed.ts';
 import { UsageFeed } from './usage-feed.ts';
 
@@ -32,11 +32,14 @@ export interface FeedOptions {
   readonly onInput: (input: Input) => void;
   /** The kinds to watch. Default: those that the terminal UI shows. */
   readonly kinds?: readonly ObjectKind[];
+  /** Whose advice a failure gets. Default: that for a terminal. */
+  readonly screen?: Screen;
 }
 
 export class Feed {
   readonly #onInput: (input: Input) => void;
   readonly #openClient: FeedOptions['openClient'];
+  readonly #screen: Screen | undefined;
   readonly usage: UsageFeed;
   readonly #statusFeeds: readonly StatusFeed[];
   readonly #logs = new Map<number, AbortController>();
@@ -59,6 +62,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#onInput = options.onInput;
     this.#openClient = options.openClient;
+    this.#screen = options.screen;
     this.#peers = options.peers;
     this.#kinds = options.kinds ?? shownKinds;
     this.#client = this.#openClient(this.#peers);
@@ -87,7 +91,7 @@ export class Feed {
       try {
         await this.#follow(AbortSignal.any([this.#stop.signal, this.#watch.signal]));
       } catch (error) {
-        this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error) }); // F3
+        this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error, this.#screen) }); // F3
         this.#version = undefined;
         await pause(1_000, this.#stop.signal);
       }
@@ -205,7 +209,7 @@ export class Feed {
       for await (const line of lines) batch.push(line);
       return undefined;
     } catch (error) {
-      return failureText(error);
+      return failureText(error, this.#screen);
     } finally {
       clearInterval(timer);
       flush();
@@ -216,26 +220,30 @@ export class Feed {
     this.#client.revisions(service).then(
       ({ items }) => this.#onInput({ kind: 'revisions', service, items }),
       (error: unknown) =>
-        this.#onInput({ kind: 'failed', what: `revisions of ${service}`, error: failureText(error) }),
+        this.#onInput({
+          kind: 'failed',
+          what: `revisions of ${service}`,
+          error: failureText(error, this.#screen),
+        }),
     );
   }
 
   loadLoss(node: string): void {
-    void fetched(this.#client.planLoss(node)).then((response) =>
+    void fetched(this.#client.planLoss(node), this.#screen).then((response) =>
       this.#onInput({ kind: 'loss', node, response }),
     );
   }
 
   loadMoves(): void {
     const moves = this.#client.planRebalance().then((plan) => plan.moves);
-    void fetched(moves).then((response) => this.#onInput({ kind: 'moves', response }));
+    void fetched(moves, this.#screen).then((response) => this.#onInput({ kind: 'moves', response }));
   }
 
   write(write: Write): void {
     write.send(this.#client).then(
       (outcome) => this.#onInput({ kind: 'written', write, outcome }),
       (error: unknown) =>
-        this.#onInput({ kind: 'failed', what: write.what, error: failureText(error), write }),
+        this.#onInput({ kind: 'failed', what: write.what, error: failureText(error, this.#screen), write }),
     );
   }
 }

@@ -113,7 +113,7 @@ export class Freshness {
     }
     const alarm = alarms[0];
     if (alarm === undefined) return undefined;
-    const more = alarms.length > 1 ? ` (and ${alarms.length - 1} more: see Raft)` : '';
+    const more = alarms.length > 1 ? ` (and ${alarms.length - 1} more)` : '';
     return { tone: 'warn', text: `${peerAlertText(alarm)}${more}` };
   }
 }

@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../client/client.ts';
 import { collectionOf, type ObjectKind } from '../../model/kinds.ts';
+import { toNoun } from '../../model/refusals/template.ts';
 import type { KindAction } from '../kinds/kind-view.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import type { Text, Tone } from './cells.ts';
@@ -71,12 +72,12 @@ export function deleteAction(
   return {
     key: deleteKey,
     hint: 'delete',
-    description: `${verb.toLowerCase()} the ${noun}`,
+    description: `${verb.toLowerCase()} the ${toNoun(kind)}`,
     role: 'developer',
     label: verb,
     run: (names, world) =>
       ask(
-        `${verb} ${plural(names.length, noun, collectionOf(kind))}`,
+        `${verb} ${names.length === 1 ? `1 ${toNoun(kind)}` : plural(names.length, noun, collectionOf(kind))}`,
         names.map((name) => line(volumeNamesIn(world).inText(`${noun}/${name}: ${effect(name, world)}`))),
         names.map(deletion),
       ),
