@@ -43,7 +43,7 @@ export interface ValueOptions extends PutOptions {
   readonly staged?: true | undefined;
 }
 
-export interface ApplyOptions extends WriteOptions {
+export interface ApplyOptions extends PutOptions {
   readonly format: 'yaml' | 'json';
   /** Reports what would change without changing it. Default false. */
   readonly dryRun?: boolean;

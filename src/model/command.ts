@@ -182,7 +182,7 @@ export type CommandBody =
       readonly isNew?: boolean;
       /** Binds the services and jobs whose data mounts are on no node yet to this one. */
       readonly bindTo?: string;
-      /** With one service alone, or one job, and without `prune`. */
+      /** With one service, job or route alone, and without `prune`. */
     } & Preconditions)
   /** Records a completed leadership transfer in the audit. */
   | { readonly kind: 'leadership.moved'; readonly before: string; readonly after: string }

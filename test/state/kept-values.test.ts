@@ -7,6 +7,7 @@ import { workloadUses } from '../../src/model/security/secret-uses.ts';
 import type { SealedSecret } from '../../src/model/security/security.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { openSecret, passOnKey, sealSecretFor } from '../../src/platform/pki/secrets.ts';
+import { valueDiffOf } from '../../src/server/api/resources/diff.ts';
 import { sealedFor } from '../../src/server/security/own-secret.ts';
 import { applying, FollowRig } from '../git/follow-rig.ts';
 import type { Lab } from './lab.ts';
@@ -92,6 +93,39 @@ test('staged values reach a service with its manifest, as one revision, and old 
   expect(lab.state.revisionsOf('web').map((row) => row.changedValues)).toEqual([
     undefined,
     ['setting/conf', 'secret/key'],
+  ]);
+});
+
+test.each([
+  ['other', 'one.js good good'],
+  ['key', 'one.js good new'],
+])('after an undo, an edit that brings the secret %s changes no other value', (name, expected) => {
+  const lab = lockedLab();
+  lab.register('a');
+  const bringing = (text: string): CommandBody => ({
+    ...app(),
+    values: {
+      secrets: [sealedAs('key', text)],
+      settings: [{ name: 'conf', data: text, isGenerated: false }],
+    },
+  });
+  for (const command of [bringing('good'), bringing('bad'), undo]) lab.run(command);
+  lab.run({
+    ...applying('shop', { services: [program('web', { env: { A: 'b' } })] }),
+    ifMatch: lab.service('web').metadata.resourceVersion,
+    values: { secrets: [sealedAs(name, 'new')], settings: [] },
+  });
+  expect(next(lab)).toBe(expected);
+});
+
+test('a dry run lists the values that an apply would bring back after an undo', () => {
+  const lab = deployed();
+  importBad(lab);
+  lab.run(undo);
+  const { revisions } = lab.state.dryRun(app({ env: { A: 'b' } }), lab);
+  expect(revisions.flatMap(({ row }) => valueDiffOf(lab.state, row))).toMatchObject([
+    { name: 'web', path: 'setting/conf' },
+    { name: 'web', path: 'secret/key' },
   ]);
 });
 

@@ -71,6 +71,33 @@ test('an edit of one service keeps the routes, with a precondition or as the edi
   expect(routesIn(lab)).toEqual(['api', 'web']);
 });
 
+test('a route with a precondition changes alone, and stays in its file or in none', () => {
+  const lab = labWith(both);
+  const one = (route: string, condition: object): CommandBody => ({
+    ...asked('shop', `{ routes: [${route}] }`),
+    ...condition,
+  });
+  const ifMatch = lab.state.table('route').get('web')?.metadata.resourceVersion;
+  const requests = [
+    one(to('web', 'a'), { ifNoneMatch: true }),
+    one(to('web', 'b'), { ifNoneMatch: true }),
+    one(to('api', 'b'), { ifNoneMatch: true }),
+    one(to('api', 'web'), { ifMatch }),
+    one(to('web'), { ifMatch }),
+  ];
+  const failed = 'PRECONDITION_FAILED';
+  expect(requests.map((request) => lab.refusal(request))).toEqual([
+    undefined,
+    undefined,
+    failed,
+    undefined,
+    failed,
+  ]);
+  lab.run(asked('shop', `{ services: [${web}, ${api}] }`));
+  expect(routesIn(lab)).toEqual(['a', 'b']);
+  expect(new Lab(undefined, 5).refusal(one(to('web'), { ifNoneMatch: true }))).toBe('INVALID');
+});
+
 test('a route of level 5 stays until the upgrade, and then belongs to the file of its service', () => {
   const lab = new Lab(undefined, 5);
   lab.run(asked('shop', both));

@@ -7,7 +7,7 @@ import type { Listed, Ref } from '../../src/views/model/refs.ts';
 import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
-import { editCertificate, editProgram, editSecret, editSetting } from './forms.tsx';
+import { editCertificate, editProgram, editRoute, editSecret, editSetting } from './forms.tsx';
 import { settle } from './settle.tsx';
 
 export interface Command {
@@ -40,6 +40,7 @@ export function commandsFor(ref: Ref): readonly Command[] {
 function formsFor(item: Listed): readonly Command[] {
   if (!('kind' in item)) return [];
   if (item.kind === 'Job') return [{ label: 'Edit', key: 'e', run: () => editProgram(item) }];
+  if (item.kind === 'Route') return [{ label: 'Edit', key: 'e', run: () => editRoute(item) }];
   if (item.kind === 'Setting') return [{ label: 'Set', key: 'e', run: () => editSetting(item) }];
   if (item.kind === 'Secret') return [{ label: 'Set', key: 'e', run: () => editSecret(item) }];
   if (item.kind !== 'Certificate' || item.spec.issuer !== 'file') return [];

@@ -1,6 +1,6 @@
-// Opens the dialogs for settings, secrets, certificates, tokens, services and jobs. Their code is loaded after the first view.
+// Opens the dialogs for settings, secrets, certificates, tokens, services, jobs and routes. Their code is loaded after the first view.
 
-import type { Certificate, Job, Secret, Service, Setting } from '../../src/model/objects.ts';
+import type { Certificate, Job, Route, Secret, Service, Setting } from '../../src/model/objects.ts';
 import { lazy } from '../ui/lazy.tsx';
 import { openDialog } from '../ui/modal.tsx';
 import type { Value } from './value-form.tsx';
@@ -24,6 +24,17 @@ export function editProgram(opened: Service | Job | undefined): void {
       <ProgramForm opened={opened} />
     ));
 }
+
+const RouteForm = lazy(async () => (await import('../deploy/route-form.tsx')).RouteForm);
+
+export const addRoute = (app?: string): void => openDialog('New route', () => <RouteForm app={app} />);
+
+export const editRoute = (opened: Route): void =>
+  openDialog(`Edit route/${opened.metadata.name}`, () => <RouteForm opened={opened} />);
+
+const JobForm = lazy(async () => (await import('../deploy/job-form.tsx')).JobForm);
+
+export const addJob = (app?: string): void => openDialog('New job', () => <JobForm app={app} />);
 
 const TokenForm = lazy(async () => (await import('./token-form.tsx')).TokenForm);
 

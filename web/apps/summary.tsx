@@ -12,7 +12,7 @@ import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { causesOf } from '../../src/views/model/causes.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
-import { editProgram } from '../actions/forms.tsx';
+import { addJob, editProgram } from '../actions/forms.tsx';
 import { VolumeList } from '../data/volumes.tsx';
 import { useCurrentUsage } from '../live/responses.ts';
 import { appPath } from '../paths.ts';
@@ -21,6 +21,7 @@ import { Panel } from '../ui/parts.tsx';
 import { Badge, Link } from '../ui/text.tsx';
 import { LatestEvents } from '../views/latest-events.tsx';
 import { Problems } from '../views/problems.tsx';
+import { Routes } from './routes.tsx';
 import { Survival } from './survival.tsx';
 
 export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
@@ -58,9 +59,15 @@ export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
               </li>
             ))}
           </ul>
+          {may('developer') && (
+            <div class="row">
+              <button onClick={() => addJob(app.name)}>Add a job</button>
+            </div>
+          )}
         </Panel>
         <Survival subject={subject} />
       </div>
+      <Routes subject={subject} />
       {volumes.length > 0 && (
         <Panel title="Data" aside={<a href={appPath(app.name, 'data')}>Files and backups</a>}>
           {volumes.length > 1 && (

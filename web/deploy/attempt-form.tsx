@@ -1,11 +1,10 @@
 // The form of an attempt on one side, and its plan on the other.
 
-import type { ComponentChildren, VNode } from 'preact';
+import type { ComponentChildren, RefObject, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import { Plan } from '../editor/plan.tsx';
-import { useSession } from '../session/session.ts';
 import { useSignal } from '../signal.ts';
+import { FieldProblems } from '../ui/field-problems.tsx';
 import { withCode } from '../ui/text.tsx';
 import { AppFields } from './app-fields.tsx';
 import type { Attempt, Planned, Step } from './attempt.ts';
@@ -29,14 +28,21 @@ interface Props {
 
 export function AttemptForm({ attempt, startOver, children }: Props): VNode {
   const { form, step, deployed } = useSignal(attempt);
-  const isSecure = useSession().isLocked;
+  const fields = useRef<HTMLFormElement>(null);
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    if (step.kind !== 'planning') attempt.plan(isSecure);
+    if (step.kind !== 'planning') attempt.plan();
   };
   return (
     <div class="deploy">
-      <form class="card" autocomplete="off" autocapitalize="off" spellcheck={false} onSubmit={onSubmit}>
+      <form
+        ref={fields}
+        class="card"
+        autocomplete="off"
+        autocapitalize="off"
+        spellcheck={false}
+        onSubmit={onSubmit}
+      >
         <fieldset class="stack" disabled={step.kind === 'applying'}>
           <AppFields
             form={form}
@@ -51,30 +57,32 @@ export function AttemptForm({ attempt, startOver, children }: Props): VNode {
           </div>
         </fieldset>
       </form>
-      <Review attempt={attempt}>{children}</Review>
+      <Review attempt={attempt} fields={fields}>
+        {children}
+      </Review>
     </div>
   );
 }
 
-function Review({ attempt, children }: Omit<Props, 'startOver'>): VNode {
+function Review({
+  attempt,
+  fields,
+  children,
+}: Omit<Props, 'startOver'> & { readonly fields: RefObject<HTMLFormElement | null> }): VNode {
   const { step } = useSignal(attempt);
   const card = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
-    if (step.kind !== 'edited') card.current?.scrollIntoView({ block: 'nearest' });
+    if (step.kind !== 'edited' && !fields.current?.querySelector('[aria-invalid]'))
+      card.current?.scrollIntoView({ block: 'nearest' });
   }, [step.kind]);
   return (
     <section ref={card} class="card stack" aria-label="Review">
       <h2 aria-live="polite">{headings[step.kind]}</h2>
       {step.kind === 'edited' && <p class="dim">{children}</p>}
       {step.kind === 'failed' && (
-        <div class="notice bad" role="alert">
-          {step.problems
-            .flatMap((problem) => problem.split('\n'))
-            .map((line) => (
-              <p>{printable(line)}</p>
-            ))}
-        </div>
+        <FieldProblems form={fields} problems={step.problems.flatMap((problem) => problem.split('\n'))} />
       )}
+      {step.kind === 'failed' && <p class="dim at-fields">The form shows what to correct.</p>}
       {step.kind === 'replanned' && (
         <p class="notice warn">The cluster changed meanwhile, so nothing was deployed.</p>
       )}
@@ -106,7 +114,7 @@ function Confirmation({
       {losses.length > 0 && (
         <div class="notice warn stack">
           {losses.map((loss) => (
-            <p>{printable(loss)}</p>
+            <p>{withCode(loss)}</p>
           ))}
           <label>
             <input

@@ -1,32 +1,22 @@
 // The steps from the deploy form to the cluster. Only `deploy` writes, so an abandoned plan leaves nothing behind.
-// An attempt outlasts a visit to the logs, but stays in memory: it contains passwords.
 
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { type AppForm, emptyForm } from '../../src/importing/form/fields.ts';
 import { formOfSetting } from '../../src/importing/form/kept-form.ts';
-import { type Proposal, proposalOf } from '../../src/importing/form/proposal.ts';
-import { lostBy, overwrittenBy, withChangedValues } from '../../src/importing/form/revision.ts';
-import { OrionError } from '../../src/lib/errors.ts';
-import { appNameOf } from '../../src/model/apps.ts';
-import { clusterFactsOf, type StoredValue } from '../../src/model/commit-plan.ts';
-import { clusterSizeOf } from '../../src/model/data-facts.ts';
+import { sortedJson } from '../../src/lib/sorted-json.ts';
 import { pastedFormName } from '../../src/model/pasted-form.ts';
-import { composeDataText } from '../../src/model/volumes/compose-data.ts';
-import type { ApplyResponse } from '../../src/protocol/api/api.ts';
+import { type Deployment, deploymentOf } from '../../src/views/apps/deployment.ts';
+import { type Drafts, useDrafts } from '../drafts.ts';
 import { effectOf } from '../editor/review.ts';
 import { store } from '../live/store.ts';
-import { client, may, state } from '../session/session.ts';
+import { client, state } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 import { problemsOf } from '../ui/form.tsx';
+import { asItRuns, type Edit, propose, review, type Review, send } from './planning.ts';
 
-export interface Planned {
+export interface Planned extends Review {
   /** Replanned: the cluster changed after the plan that the user saw. */
   readonly kind: 'planned' | 'replanned' | 'applied';
-  readonly proposal: Proposal;
-  readonly response: ApplyResponse;
-  /** What the app would lose. It needs the user's consent. */
-  readonly losses: readonly string[];
-  /** The proposal of the Compose file before its edit. */
-  readonly unedited: Proposal | undefined;
 }
 
 export type Step =
@@ -34,23 +24,33 @@ export type Step =
   | { readonly kind: 'failed'; readonly problems: readonly string[] }
   | Planned;
 
-interface State {
-  readonly form: AppForm;
+interface State extends Edit {
   readonly step: Step;
-  /** The form as it was last deployed. Without one, the attempt may not replace an app. */
-  readonly deployed: AppForm | undefined;
 }
 
-const stateOf = (deployed?: AppForm): State => ({
-  form: deployed ?? emptyForm,
+const stateOf = (deployed?: AppForm, form = deployed ?? emptyForm): State => ({
+  form,
   step: { kind: 'edited' },
   deployed,
 });
 
 export class Attempt extends Signal<State> {
-  constructor() {
-    super(stateOf());
-    state.subscribe(({ kind }) => kind !== 'in' && this.startOver()); // the next user of this tab must not find it
+  /** `name`: that of its draft. */
+  constructor(drafts: Drafts, name: string) {
+    const draft = drafts.get(name) as Edit | undefined;
+    super(stateOf(draft?.deployed, draft && { ...emptyForm, ...draft.form }));
+    this.subscribe(({ form, deployed }) => drafts.set(name, this.isEdited ? { form, deployed } : undefined));
+  }
+
+  get isEdited(): boolean {
+    const { form, deployed = emptyForm } = this.value;
+    return sortedJson(form) !== sortedJson(deployed);
+  }
+
+  /** Undefined unless its last step has deployed the form. */
+  get deployment(): Deployment | undefined {
+    const { step } = this.value;
+    return step.kind === 'applied' ? deploymentOf(store.world, step.proposal.name, step.response) : undefined;
   }
 
   startOver(deployed?: AppForm): void {
@@ -61,22 +61,29 @@ export class Attempt extends Signal<State> {
     this.#update({ form: { ...this.value.form, ...change }, step: { kind: 'edited' } });
   }
 
-  plan(isSecure: boolean): void {
+  /** Returns to the form that was deployed. After a revert, that is an edit of what runs. */
+  async revise(): Promise<void> {
     const { form, deployed } = this.value;
-    void this.#run({ kind: 'planning' }, async () => {
-      const unedited =
-        deployed?.source === 'compose' ? await propose(deployed, isSecure).catch(() => undefined) : undefined;
-      return this.#review(withChangedValues(await propose(form, isSecure), unedited, exists), unedited);
-    });
+    const isGone = deployed === undefined || this.deployment?.phase === 'deleted';
+    this.set(stateOf(isGone ? undefined : await asItRuns(deployed), form));
   }
 
-  deploy({ proposal, unedited, response: planned }: Planned): void {
-    const { name, repository, values } = proposal;
-    const { form, deployed } = this.value;
+  plan(): void {
+    const edit = this.value;
+    void this.#run({ kind: 'planning' }, async () => ({
+      kind: 'planned',
+      ...(await review(edit, await propose(edit))),
+    }));
+  }
+
+  deploy(planned: Planned): void {
+    const { name, repository, values } = planned.proposal;
+    const edit = this.value;
+    const { form, deployed } = edit;
     void this.#run({ kind: 'applying' }, async () => {
-      const current = await this.#review(proposal, unedited);
-      if (effectOf(current.response) !== effectOf(planned)) return { ...current, kind: 'replanned' };
-      const response = await this.#send(proposal, { dryRun: false });
+      const current = await review(edit, planned);
+      if (effectOf(current.response) !== effectOf(planned.response)) return { ...current, kind: 'replanned' };
+      const response = await send(edit, planned, { dryRun: false });
       const kept = values.find((one) => one.name === pastedFormName(name));
       const next = (kept && formOfSetting(name, kept.data)) ?? { ...form, name };
       if (this.value.form === form) this.#update({ form: next, deployed: next });
@@ -86,26 +93,6 @@ export class Attempt extends Signal<State> {
       }
       return { ...current, kind: 'applied', response };
     });
-  }
-
-  async #review(proposal: Proposal, unedited: Proposal | undefined): Promise<Planned> {
-    const response = await this.#send(proposal, { dryRun: true });
-    if (this.value.form.source === 'compose') await assertNoComposeData(proposal);
-    const planned = { kind: 'planned', proposal, unedited, response } as const;
-    if (this.value.deployed?.source !== 'compose') return { ...planned, losses: [] };
-    const drift =
-      unedited &&
-      (await this.#send(withChangedValues(unedited, unedited, exists), { dryRun: true }).catch(
-        () => undefined,
-      ));
-    const running = [...store.world.services.values()].filter((one) => appNameOf(one) === proposal.name);
-    return { ...planned, losses: [...overwrittenBy(response, drift), ...lostBy(proposal, running)] };
-  }
-
-  #send({ manifests, values }: Proposal, { dryRun }: { readonly dryRun: boolean }): Promise<ApplyResponse> {
-    const isNew = this.value.deployed === undefined;
-    const text = JSON.stringify(manifests.length === 1 ? manifests[0] : manifests);
-    return client.deploy({ manifests: text, values: [...values], isNew }, { dryRun, prune: !isNew });
   }
 
   /** Drops the result if the form has changed meanwhile. */
@@ -123,40 +110,26 @@ export class Attempt extends Signal<State> {
   }
 }
 
-const exists = ({ kind, name }: StoredValue): boolean =>
-  store.world.objects[kind === 'secret' ? 'Secret' : 'Setting'].has(name);
+const attempts = new Map<string, Attempt>();
 
-async function assertNoComposeData({ name, manifests }: Proposal): Promise<void> {
-  const mounts = manifests.flatMap(({ spec }) => spec.services).flatMap((one) => one.mounts ?? []);
-  const [found] = await client.findComposeData(
-    name,
-    mounts.flatMap(({ volume }) => volume ?? []),
-  );
-  if (found !== undefined) throw new OrionError('CONFLICT', composeDataText(name, found));
-}
+state.subscribe(({ kind }) => kind !== 'in' && attempts.clear()); // The next user of this tab must not find them.
 
-async function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
-  const cluster = store.world.cluster ?? (await client.cluster()); // The first stats come after the objects.
-  const { services, settings, objects } = store.world;
-  return proposalOf(form, {
-    planRepository: (app, body) => client.repository(app).plan(body),
-    factsFor: (app) =>
-      clusterFactsOf(app, {
-        isSecure,
-        ...clusterSizeOf(cluster),
-        // A Compose file keeps the mounts and the protection that its app has.
-        services: [...services.values()].filter(
-          ({ metadata }) => form.source === 'compose' || metadata.owner !== app,
-        ),
-        settings: [...settings.values()],
-        volumes: [...objects.Volume.values()],
-        nodes: [...objects.Node.values()],
-        stacks: {
-          isAdmin: may('admin'),
-          routes: [...objects.Route.values()],
-          peers: cluster.peers,
-          level: cluster.level?.active,
-        },
-      }),
-  });
+/**
+ * Undefined while the drafts are being read. An attempt outlasts a visit to the logs. Once it is deployed, it does so only while its app
+ * is in one of the phases `lasting`.
+ */
+export function useAttempt(name: string, lasting: readonly Deployment['phase'][]): Attempt | undefined {
+  const drafts = useDrafts();
+  const dropIfOver = (): void => {
+    const phase = attempts.get(name)?.deployment?.phase;
+    if (phase !== undefined && !lasting.includes(phase)) attempts.delete(name);
+  };
+  useLayoutEffect(() => dropIfOver, [name]);
+  return useMemo(() => {
+    if (drafts === undefined) return undefined;
+    dropIfOver();
+    const attempt = attempts.get(name) ?? new Attempt(drafts, name);
+    attempts.set(name, attempt);
+    return attempt;
+  }, [drafts, name]);
 }

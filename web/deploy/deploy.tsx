@@ -2,13 +2,17 @@
 
 import type { VNode } from 'preact';
 import { useSignal } from '../signal.ts';
+import { Loading } from '../ui/lazy.tsx';
 import { AttemptForm } from './attempt-form.tsx';
-import { Attempt } from './attempt.ts';
+import { type Attempt, useAttempt } from './attempt.ts';
 import { Progress } from './progress.tsx';
 
-const attempt = new Attempt();
-
 export function Deploy(): VNode {
+  const attempt = useAttempt('deploy', ['changing', 'failed']);
+  return attempt === undefined ? <Loading /> : <NewApp attempt={attempt} />;
+}
+
+function NewApp({ attempt }: { readonly attempt: Attempt }): VNode {
   const { step } = useSignal(attempt);
   if (step.kind === 'applied')
     return (

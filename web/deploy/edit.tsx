@@ -3,17 +3,19 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { fieldError, type Variable } from '../../src/importing/form/fields.ts';
-import { splitVariables } from '../../src/importing/form/variables.ts';
+import { schedulesIn } from '../../src/importing/form/job.ts';
+import { splitVariables, variablesOf } from '../../src/importing/form/variables.ts';
+import { appNameOf } from '../../src/model/apps.ts';
 import { singleManifest } from '../../src/model/manifest/single.ts';
 import type { Job, Service } from '../../src/model/objects.ts';
-import { writtenFields } from '../../src/model/security/secret-references.ts';
 import { applyOver } from '../../src/views/live/apply-over.ts';
 import { store } from '../live/store.ts';
 import { client, useSession } from '../session/session.ts';
 import { Form } from '../ui/form.tsx';
 import { closeDialog } from '../ui/modal.tsx';
-import { toast } from '../ui/toast.tsx';
-import { Text, type TextProps, Variables } from './inputs.tsx';
+import { scheduleHint, Text, type TextProps, Variables } from './inputs.tsx';
+import { hasPastedCompose } from './pasted.ts';
+import { announceSaved } from './saved.ts';
 
 /** Undefined: the object has no such field to edit. */
 interface Edits {
@@ -28,12 +30,7 @@ const editsOf = ({ kind, spec }: Service | Job): Edits => ({
   replicas:
     kind === 'Service' && (spec.scale ?? spec.everyNode) === undefined ? String(spec.replicas) : undefined,
   schedule: kind === 'Job' ? (spec.schedule ?? []).join('; ') : undefined,
-  // A plain variable stays plain, and a value that replaces a secret becomes one.
-  variables: Object.entries(writtenFields(spec).env ?? {}).map(([name, value]) => ({
-    name,
-    value,
-    isSecret: spec.secrets?.env?.[name] !== undefined,
-  })),
+  variables: variablesOf(spec),
 });
 
 export function ProgramForm({ opened }: { readonly opened: Service | Job }): VNode {
@@ -49,16 +46,14 @@ export function ProgramForm({ opened }: { readonly opened: Service | Job }): VNo
       <Text {...props} value={edits[field]} onText={(value) => setEdits({ ...edits, [field]: value })} />
     );
   return (
-    <Form verb="Save" submit={() => save(opened, edits, isSecure)}>
+    <Form verb="Save" progress="Saving…" submit={() => save(opened, edits, isSecure)}>
       {text('image', { label: 'Image and tag', required: true })}
       {text('replicas', { label: 'Replicas', required: true })}
-      {text('schedule', {
-        label: 'Schedule',
-        hint: 'Such as 0 3 * * * for every night. Semicolons separate several.',
-      })}
+      {text('schedule', { label: 'Schedule', hint: scheduleHint })}
       <Variables variables={edits.variables} onChange={(variables) => setEdits({ ...edits, variables })} />
       <p class="dim small">
-        If it comes from a manifest or Compose file, the next deployment of that file overrides these changes.{' '}
+        {!hasPastedCompose(store.world, appNameOf(opened)) &&
+          'If it comes from a manifest or Compose file, the next deployment of that file overrides these changes. '}
         <a href={`/apply?${opened.kind.toLowerCase()}=${opened.metadata.name}`} onClick={closeDialog}>
           Edit all fields as YAML
         </a>
@@ -81,7 +76,7 @@ async function save(opened: Service | Job, edits: Edits, isSecure: boolean): Pro
       ...fields,
       ...(replicas !== undefined && { replicas: Number(replicas) }),
       image: image?.trim(),
-      schedule: schedule?.match(/[^;\s][^;]*/g)?.map((one) => one.trim()),
+      schedule: schedulesIn(schedule ?? ''),
       env,
     })),
   );
@@ -92,10 +87,5 @@ async function save(opened: Service | Job, edits: Edits, isSecure: boolean): Pro
   );
   if (response === undefined)
     throw new Error(`${title} has changed meanwhile, so nothing was saved. Open this form again.`);
-  const { warnings = [] } = response;
-  closeDialog();
-  toast.set({
-    text: [`Saved ${title}`, ...warnings].join('; '),
-    tone: warnings.length > 0 ? 'warn' : 'good',
-  });
+  announceSaved(title, response);
 }

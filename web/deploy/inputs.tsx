@@ -7,6 +7,7 @@ import type { Variable } from '../../src/importing/form/fields.ts';
 import { pastedVariables } from '../../src/importing/form/pasted.ts';
 import { isSecret } from '../../src/importing/form/variables.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { withLineEndsOf } from '../../src/lib/line-ends.ts';
 import { useSession } from '../session/session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { toast } from '../ui/toast.tsx';
@@ -15,6 +16,8 @@ export interface TextProps {
   readonly label: string;
   readonly value: string;
   readonly onText: (text: string) => void;
+  /** The field of the manifest, whose problems it shows. */
+  readonly name?: string;
   readonly hint?: string;
   readonly placeholder?: string;
   readonly required?: boolean;
@@ -31,7 +34,7 @@ export function Text({ label, hint, onText, ...rest }: TextProps): VNode {
     id,
     'aria-describedby': hint && `${id}-hint`,
     onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
-      onText(event.currentTarget.value),
+      onText(withLineEndsOf(rest.value, event.currentTarget.value)),
   };
   return (
     <div class="field text-field">
@@ -45,6 +48,46 @@ export function Text({ label, hint, onText, ...rest }: TextProps): VNode {
     </div>
   );
 }
+
+export const scheduleHint = 'Such as 0 3 * * * for every night. Semicolons separate several.';
+
+export function Select(props: {
+  readonly label: string;
+  readonly value: string;
+  /** Each value with its title. */
+  readonly options: readonly (readonly [string, string])[];
+  readonly onChoice: (value: string) => void;
+}): VNode {
+  const id = useId();
+  return (
+    <div class="field text-field">
+      <label for={id}>{props.label}</label>
+      <select
+        id={id}
+        value={props.value}
+        onChange={({ currentTarget }) => props.onChoice(currentTarget.value)}
+      >
+        {props.options.map(([value, title]) => (
+          <option value={value}>{title}</option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+export const Checkbox = ({
+  label,
+  onChange,
+  ...rest
+}: Pick<TextProps, 'label' | 'name' | 'disabled'> & {
+  readonly checked: boolean;
+  readonly onChange: (isChecked: boolean) => void;
+}): VNode => (
+  <label class="row">
+    <input type="checkbox" {...rest} onChange={({ currentTarget }) => onChange(currentTarget.checked)} />
+    {label}
+  </label>
+);
 
 /** The last row is always empty, so a new variable needs no button. */
 export function Variables({
@@ -113,7 +156,9 @@ function Row({
         rows={1}
         value={variable.value}
         onKeyDown={submitOnEnter}
-        onInput={({ currentTarget }) => replace({ ...variable, value: currentTarget.value })}
+        onInput={({ currentTarget }) =>
+          replace({ ...variable, value: withLineEndsOf(variable.value, currentTarget.value) })
+        }
       />
       <label class="small">
         <input

@@ -1,27 +1,19 @@
 // Follows the rollout of an app: the cause while it is not ready, and its links once it is.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Service } from '../../src/model/objects.ts';
-import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { deploymentOf } from '../../src/views/apps/deployment.ts';
 import { endpointsIn, isBrowsable } from '../../src/views/apps/endpoints.ts';
 import { whyUrl } from '../../src/views/explain/why-url.ts';
 import { stateIn } from '../../src/views/model/service-state.ts';
-import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Urls } from '../overview/links.tsx';
+import { useSignal } from '../signal.ts';
 import { Panel } from '../ui/parts.tsx';
-import { Badge, capitalized, Link } from '../ui/text.tsx';
+import { Badge, capitalized, Link, withCode } from '../ui/text.tsx';
 import { RolloutBar } from '../views/rollout.tsx';
 import { Diagnosis } from '../views/why.tsx';
 import type { Attempt, Planned } from './attempt.ts';
-
-function isUp(service: Service | undefined): boolean {
-  if (service === undefined) return false;
-  const { world } = store;
-  const { state } = rolloutOf(service, world.assignmentsOfService(service.metadata.name));
-  return state === 'complete' && !['warn', 'bad'].includes(stateIn(world, service).tone);
-}
 
 /** Such as a missing certificate, or a port that another program has. */
 function problemsAt(url: string): readonly string[] {
@@ -42,28 +34,16 @@ interface Props {
 }
 
 export function Progress({ attempt, applied: { proposal, response }, children }: Props): VNode {
+  useSignal(store.frame);
   const { name, next } = proposal;
   const { world } = store;
-  const applied = response.changes.filter(({ action }) => action !== 'deleted');
-  // Until the watch has the write, the services are those of the last attempt.
-  const hasWrite =
-    response.changes.every(({ action }) => action === 'unchanged') ||
-    world.version >= Number(response.resourceVersion);
-  const expected = applied
-    .filter(({ kind }) => kind === 'Service')
-    .map((one) => (hasWrite ? world.services.get(one.name) : undefined));
-  const services = expected.filter((one) => one !== undefined);
-  const isReady = expected.every(isUp);
-  const isFailing = services.some((one) => stateIn(world, one).tone === 'bad');
+  const { phase, title, services } = deploymentOf(world, name, response);
+  const isReady = phase === 'serving';
   const urls = isReady ? endpointsIn(world).of(...services) : [];
   const link = urls.find(isBrowsable);
-  useEndOnLeave(attempt, isReady);
   return (
     <div class="stack deploy-progress" aria-live="polite">
-      <Panel
-        title={isReady ? `${name} is ready` : isFailing ? `${name} is failing` : `Starting ${name}…`}
-        aside={<Urls urls={urls} />}
-      >
+      <Panel title={title} aside={<Urls urls={urls} />}>
         {services.map((service) => (
           <ServiceRow service={service} />
         ))}
@@ -71,7 +51,7 @@ export function Progress({ attempt, applied: { proposal, response }, children }:
           .filter(isBrowsable)
           .flatMap(problemsAt)
           .map((text) => (
-            <p class="notice warn">{capitalized(printable(text))}</p>
+            <p class="notice warn">{withCode(capitalized(text))}</p>
           ))}
         {isReady && next && (
           <p>
@@ -84,7 +64,7 @@ export function Progress({ attempt, applied: { proposal, response }, children }:
               Open {name}
             </a>
           )}
-          <button onClick={() => attempt.edit({})}>Change and deploy again</button>
+          <button onClick={() => void attempt.revise()}>Change and deploy again</button>
           {children}
         </div>
       </Panel>
@@ -107,17 +87,5 @@ function ServiceRow({ service }: { readonly service: Service }): VNode {
       <RolloutBar name={name} />
       {isUnchecked && <p class="dim small">It has no ready check, so its ports were not tested.</p>}
     </div>
-  );
-}
-
-/** After a success, the next visit starts over. */
-function useEndOnLeave(attempt: Attempt, isReady: boolean): void {
-  const wasReady = useRef(false);
-  wasReady.current = isReady;
-  useLayoutEffect(
-    () => () => {
-      if (wasReady.current && attempt.value.step.kind === 'applied') attempt.startOver();
-    },
-    [],
   );
 }

@@ -6,7 +6,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
 import { printable } from '../../src/views/text.ts';
-import { read, useSession } from '../session/session.ts';
+import { type Drafts, useDrafts } from '../drafts.ts';
+import { read } from '../session/session.ts';
+import { Loading } from '../ui/lazy.tsx';
+import { withCode } from '../ui/text.tsx';
 import { CodeField } from './code-field.tsx';
 import { Plan } from './plan.tsx';
 import { type Step, useReview } from './review.ts';
@@ -34,16 +37,6 @@ const headings: Readonly<Record<Step['kind'], string>> = {
   applied: 'Applied',
 };
 
-/**
- * Edits that were not applied. They outlast a visit to another view and a new login, but stay in memory: manifests may contain
- * passwords. They are kept by user and by the URL of their editor.
- */
-const drafts = new Map<string, string>();
-
-addEventListener('beforeunload', (event) => {
-  if (drafts.size > 0) event.preventDefault();
-});
-
 interface Draft {
   readonly text: string;
   readonly isEdited: boolean;
@@ -52,25 +45,30 @@ interface Draft {
   readonly onApplied: () => void;
 }
 
-function useDraft(initial: string): Draft {
-  const key = `${useSession().name} ${location.search}`;
+/** Each URL of the editor has its own. */
+function useDraft(drafts: Drafts, initial: string): Draft {
+  const key = `manifest ${location.search}`;
   const [saved, setSaved] = useState(initial);
-  const [text, setText] = useState(drafts.get(key) ?? initial);
+  const [text, setText] = useState((drafts.get(key) as string | undefined) ?? initial);
   const edit = (next: string): void => {
-    if (next === saved) drafts.delete(key);
-    else drafts.set(key, next);
+    drafts.set(key, next === saved ? undefined : next);
     setText(next);
   };
   const onApplied = (): void => {
-    drafts.delete(key);
+    drafts.set(key, undefined);
     setSaved(text);
   };
   return { text, isEdited: text !== saved, edit, discard: () => edit(saved), onApplied };
 }
 
 export function Editor({ initial = example }: { readonly initial?: string }): VNode {
+  const drafts = useDrafts();
+  return drafts === undefined ? <Loading /> : <DraftEditor drafts={drafts} initial={initial} />;
+}
+
+function DraftEditor({ drafts, initial }: { readonly drafts: Drafts; readonly initial: string }): VNode {
   const area = useRef<HTMLTextAreaElement>(null);
-  const { text, isEdited, edit, discard, onApplied } = useDraft(initial);
+  const { text, isEdited, edit, discard, onApplied } = useDraft(drafts, initial);
   const [prune, setPrune] = useState(false);
   const { step, plan, apply } = useReview(text, prune);
   const schema = useSchema(step.kind === 'valid');
@@ -134,12 +132,12 @@ function Problems({
 }: Extract<Step, { kind: 'failed' }> & { readonly onLine: (line: number) => void }): VNode {
   return (
     <div class="editor-problems stack" role="alert">
-      {issues.length === 0 && <p class="notice bad">{message}</p>}
+      {issues.length === 0 && <p class="notice bad">{withCode(message)}</p>}
       {issues.map(({ path, line, message: text }, at) => (
         <div key={at} class="notice bad">
           <p>
             {path !== '' && <code>{printable(path)}</code>}
-            {printable(text)}
+            {withCode(text)}
           </p>
           {line !== undefined && (
             <button type="button" class="small" onClick={() => onLine(line)}>

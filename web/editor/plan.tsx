@@ -8,6 +8,7 @@ import type { ObjectDiff, PlannedReplica } from '../../src/protocol/api/dry-run.
 import { printable } from '../../src/views/text.ts';
 import { volumeNamesIn } from '../../src/views/volumes/volume-names.ts';
 import { store } from '../live/store.ts';
+import { withCode } from '../ui/text.tsx';
 
 const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
 
@@ -24,7 +25,7 @@ export function Plan({
     <>
       {warnings.map((warning) => (
         <p key={warning} class="notice warn">
-          {printable(warning)}
+          {withCode(warning)}
         </p>
       ))}
       {changes.map(({ kind, name, action }) => {

@@ -7,7 +7,15 @@ import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { rebalance } from '../../src/views/kinds/node-actions.ts';
 import type { KindName } from '../../src/views/model/refs.ts';
 import type { Command } from '../actions/commands.ts';
-import { addToken, editCertificate, editSecret, editSetting, inviteUser } from '../actions/forms.tsx';
+import {
+  addJob,
+  addRoute,
+  addToken,
+  editCertificate,
+  editSecret,
+  editSetting,
+  inviteUser,
+} from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { setupCommands } from '../overview/setup/commands.tsx';
@@ -71,6 +79,8 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   BackupTarget: { command: setupCommands.target },
   Volume: { View: list('Volumes'), command: setupCommands.volumes },
   Channel: { command: setupCommands.channel },
+  Route: { command: { label: 'New route', run: () => addRoute() } },
+  Job: { command: { label: 'New job', run: () => addJob() } },
   Certificate: { command: { label: 'New certificate', run: () => editCertificate() } },
   Setting: { View: list('Settings'), command: { label: 'New setting', run: () => editSetting() } },
   Secret: { command: { label: 'New secret', run: () => editSecret() } },

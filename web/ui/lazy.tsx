@@ -25,6 +25,12 @@ export function preloaded<Code>(load: () => Promise<Code>): () => Promise<Code> 
   return load;
 }
 
+export const Loading = (): VNode => (
+  <p class="dim" aria-busy="true">
+    Loading…
+  </p>
+);
+
 export const NotLoaded = (): VNode => (
   <p class="notice bad" role="alert">
     This part of the dashboard did not load: {location.host} is down or was upgraded. Reload the page, or open
@@ -50,12 +56,6 @@ export function lazy<Props extends object>(
       );
     }, []);
     if (Loaded !== undefined) return <Loaded {...props} />;
-    if (state === 'loading')
-      return (
-        <p class="dim" aria-busy="true">
-          Loading…
-        </p>
-      );
-    return <NotLoaded />;
+    return state === 'loading' ? <Loading /> : <NotLoaded />;
   };
 }

@@ -77,12 +77,16 @@ export function setVolumes(service: WrittenService, { volumes }: AppForm): void 
   service.mounts = mounts;
 }
 
-/** Throws INVALID. */
-export function hostIn(form: AppForm): string | undefined {
-  const host = form.host
+/** Users paste URLs, too. */
+export const bareHost = (typed: string): string =>
+  typed
     .trim()
     .toLowerCase()
     .replaceAll(/^https?:\/\/|\/$/g, '');
+
+/** Throws INVALID. */
+export function hostIn(form: AppForm): string | undefined {
+  const host = bareHost(form.host);
   if (host === '') return undefined;
   const problem = templateHostProblem(host);
   if (problem !== undefined) throw fieldError(labels.host, problem);

@@ -20,6 +20,7 @@ interface Input {
   /** The variables of the form, with references in place of its secrets. */
   readonly env: Readonly<Record<string, string>>;
   readonly facts: ClusterFacts;
+  readonly keptSecrets: readonly string[];
 }
 
 interface Translation {
@@ -70,7 +71,7 @@ function withoutPasswords(
 ): (Input & { readonly translation: Translation }) | undefined {
   const form = withVariables(input);
   const passwords = passwordsOf(asPasted, input);
-  const taken = secretsOfForm(form);
+  const taken = [...input.keptSecrets, ...secretsOfForm(form)];
   const { env, values: ofVariables } = splitVariables(
     form.variables.map(({ name, value }) => ({ name, value, isSecret: passwords.includes(value) })),
     { owner: input.name, isSecure: true, taken },

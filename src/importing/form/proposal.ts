@@ -41,6 +41,8 @@ export interface Proposal {
 
 export interface FormCluster {
   readonly factsFor: (app: string) => ClusterFacts;
+  /** Secrets that a new password must not replace, so that an undo finds them as they were. */
+  readonly keptSecrets?: readonly string[];
   readonly planRepository: (app: string, body: PlanBody) => Promise<RepositoryPlan>;
 }
 
@@ -49,6 +51,7 @@ interface Input extends Pick<FormCluster, 'planRepository'> {
   readonly form: AppForm;
   readonly env: Readonly<Record<string, string>>;
   readonly facts: ClusterFacts;
+  readonly keptSecrets: readonly string[];
 }
 
 type Part = Omit<Proposal, 'name'>;
@@ -58,16 +61,16 @@ const sources = { image: ofImage, git: ofRepository, template: ofTemplate, compo
 /** Throws an OrionError that names the field or the line. */
 export async function proposalOf(
   form: AppForm,
-  { factsFor, planRepository }: FormCluster,
+  { factsFor, planRepository, keptSecrets = [] }: FormCluster,
 ): Promise<Proposal> {
   const name = appName(form);
   const facts = factsFor(name);
   const { env, values } = splitVariables(form.variables, {
     owner: name,
     isSecure: facts.isSecure,
-    taken: secretsOfForm(form),
+    taken: [...keptSecrets, ...secretsOfForm(form)],
   });
-  const part = await sources[form.source]({ name, form, env, facts, planRepository });
+  const part = await sources[form.source]({ name, form, env, facts, planRepository, keptSecrets });
   const notes = part.manifests.flatMap(({ spec }) => spec.services).flatMap((one) => notesOn(one, facts));
   return {
     ...part,

@@ -46,6 +46,16 @@ export function overwrittenBy(
   });
 }
 
+/** Where the app differs from a form, whose plan is `unedited`. */
+export const differencesIn = ({ changes, diff = [] }: ApplyResponse): readonly string[] =>
+  changes.flatMap(({ kind, name, action }) => {
+    const title = `${kind.toLowerCase()}/${name}`;
+    if (action === 'created') return `${title} no longer exists.`;
+    if (action === 'deleted') return `${title} is not in this file.`;
+    const paths = diff.filter((one) => one.kind === kind && one.name === name).map(({ path }) => path);
+    return paths.length === 0 ? [] : `${title} differs from this file in ${paths.join(', ')}.`;
+  });
+
 /** The values and data that the proposal would take from the running app. */
 export const lostBy = (
   { manifests, values, unset = [] }: Proposal,

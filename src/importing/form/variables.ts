@@ -1,6 +1,8 @@
 // Splits the variables of a form into `env` and the secrets that it refers to.
 
 import type { StoredValue } from '../../model/commit-plan.ts';
+import type { ServiceSpec } from '../../model/objects.ts';
+import { writtenFields } from '../../model/security/secret-references.ts';
 import { validName } from '../compose/translate/names.ts';
 import { holdsPassword } from '../variable-values.ts';
 import { fieldError, type Variable } from './fields.ts';
@@ -8,6 +10,14 @@ import { fieldError, type Variable } from './fields.ts';
 /** A value that refers to a secret or setting is not one itself. */
 export const isSecret = ({ name, value, isSecret: chosen }: Variable): boolean =>
   !/(?<!\$)\$\{(?:secrets|settings)\./.test(value) && (chosen ?? holdsPassword(name.trim(), value));
+
+/** Those of a service or job. A plain variable stays plain, and a value that replaces a secret becomes one. */
+export const variablesOf = (spec: Pick<ServiceSpec, 'env' | 'files' | 'secrets'>): readonly Variable[] =>
+  Object.entries(writtenFields(spec).env ?? {}).map(([name, value]) => ({
+    name,
+    value,
+    isSecret: spec.secrets?.env?.[name] !== undefined,
+  }));
 
 interface Options {
   /** Secrets are named OWNER-env-VARIABLE, which keeps them apart from those of a template or Compose file. */

@@ -47,8 +47,10 @@ export const coreRefusals = {
   'service-never-starts': () => 'A service would wait forever: fix the listed errors.',
   'port-taken': () => 'A port is taken on every node: fix the listed errors.',
   'app-exists': (name: string) => `There is already an app "${name}": edit it, or choose another name.`,
-  'precondition-needs-one': (_level: number) =>
-    'If-Match and If-None-Match go with one service or job, and without prune.',
+  'precondition-needs-one': (level: number) =>
+    level < 6
+      ? 'If-Match and If-None-Match go with one service or job, and without prune. For a route, finish the upgrade first.'
+      : 'If-Match and If-None-Match go with one service, job or route, and without prune.',
   'model-name-taken': () => 'A model name is taken: choose another one.',
   'rename-needs-prune': () => 'A new service would write to the data of one that is no longer listed.',
   'route-taken': () => 'Another route has this name, or this host and path: change or delete one of them.',

@@ -7,7 +7,11 @@ export const objectDiff = z
   .strictObject({
     kind: z.enum(manifestKinds).describe('Kind of the object.'),
     name: z.string().describe('Name of the object.'),
-    path: z.string().describe('Dotted path of one value in the object, such as `spec.replicas`.'),
+    path: z
+      .string()
+      .describe(
+        'Dotted path of one value in the object, such as `spec.replicas`; or a value that it uses, such as `secret/key`.',
+      ),
     before: z.unknown().exactOptional().describe('The current value; absent if unset.'),
     after: z.unknown().exactOptional().describe('The new value; absent if it would be unset.'),
   })

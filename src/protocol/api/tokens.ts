@@ -34,6 +34,12 @@ export const sessionResponseSchema = z.strictObject({
     .string()
     .optional()
     .describe('For the header `Authorization: Ticket TICKET`. Absent in an insecure cluster.'),
+  draftKey: z
+    .string()
+    .optional()
+    .describe(
+      'With `ticket`: the AES key, in base64, with which the dashboard stores the drafts of this user.',
+    ),
   routed: z
     .literal(true)
     .optional()

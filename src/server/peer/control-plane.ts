@@ -2,6 +2,7 @@
 
 import type { Configuration } from '../../../raft/types.ts';
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
+import type { RevisionRow } from '../../model/records.ts';
 import type { SignedTakeover } from '../../model/takeover.ts';
 import type {
   ClusterView,
@@ -27,6 +28,7 @@ export interface Applied {
 export interface DryRun {
   readonly result: CommandResult;
   readonly changes: readonly RowChange[];
+  readonly revisions?: readonly { readonly row: RevisionRow }[];
 }
 
 export interface Freshness {

@@ -2,9 +2,9 @@
 // them.
 
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { seal, unseal } from '../../platform/pki/sealing.ts';
+import { derivedKey, seal, unseal } from '../../platform/pki/sealing.ts';
 
-/** Both methods throw BUSY until the peer has the keys of its cluster. */
+/** All methods throw BUSY until the peer has the keys of its cluster. */
 export class SessionSeal {
   readonly #keys: () => readonly Uint8Array[];
 
@@ -14,9 +14,18 @@ export class SessionSeal {
   }
 
   seal(text: string, purpose: string): string {
+    return seal(this.#newestKey(), Buffer.from(text), purpose);
+  }
+
+  /** In base64. It is the same on every peer, until the keys are rotated. */
+  keyFor(purpose: string): string {
+    return derivedKey(this.#newestKey(), purpose).toString('base64');
+  }
+
+  #newestKey(): Uint8Array {
     const key = this.#keys().at(-1);
     if (key === undefined) throw noKeys();
-    return seal(key, Buffer.from(text), purpose);
+    return key;
   }
 
   /** Undefined unless this cluster sealed it for this purpose. */

@@ -222,10 +222,10 @@ export class State implements View {
     body: CommandBody,
     entry: { readonly term: number; readonly time: number },
     role?: Origin['role'],
-  ): { readonly result: CommandResult; readonly changes: readonly RowChange[] } {
+  ): { readonly result: CommandResult } & Pick<Sealed, 'changes' | 'revisions'> {
     const command: Command = { ...body, schema: commandSchemaVersion, requestId: '' };
     const { result, sealed } = this.#execute(command, { ...entry, index: this.#appliedIndex + 1 }, role);
-    return { result: withMessage(result), changes: sealed.changes };
+    return { result: withMessage(result), changes: sealed.changes, revisions: sealed.revisions };
   }
 
   /** All rows, in no order. */

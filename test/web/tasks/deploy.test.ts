@@ -4,12 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
-import type { Job, Service } from '../../../src/model/objects.ts';
+import type { Job, Route, Service, Setting } from '../../../src/model/objects.ts';
 import { AppLab, canRunApps, image } from '../../apps/app-lab.ts';
 import { loadImage, postgresImage } from '../../apps/images.ts';
 import { until } from '../../e2e/until.ts';
 import { journey } from '../../journey.ts';
-import { button, hasChromium, screenDefects, see } from '../browser.ts';
+import { button, hasChromium, screenDefects, see, visit } from '../browser.ts';
 import { commit, gitToken, type Laptop, openLaptop, serveGit } from './home-lab.ts';
 import { countClicks } from './rig.ts';
 
@@ -74,7 +74,7 @@ async function plan(
 ): Promise<void> {
   await fill(fields);
   await button(page, 'Plan').click();
-  await see(page.getByRole('region', { name: 'Review' }), outcome);
+  await see(page.getByRole('main'), outcome);
 }
 
 async function deploy(name: string): Promise<void> {
@@ -131,6 +131,7 @@ journey(
     });
     // No test inherits a form or a message.
     beforeEach(async () => {
+      await page.evaluate('sessionStorage.clear()');
       await page.goto(new URL(page.url()).origin);
       await see(page, /^Live$/);
     });
@@ -293,11 +294,88 @@ journey(
     });
 
     step(
-      'its edit asks before it reverts another change or replaces data, and it goes with the app',
+      'after an undo, the file shows what runs, and its next edit keeps the earlier password',
       async () => {
-        await laptop.orion('env', 'set', 'pasted-web', 'GREETING=ahoy');
         await openPasted();
         const text = await field('Compose file').inputValue();
+        await plan({ 'Compose file': text.replace(':v2', ':v1'), 'Value 2': 'undone' });
+        await deploy('pasted');
+        const url = await open('pasted', 'v1 good day undone');
+        await laptop.orion('rollout', 'undo', 'app/pasted', '--keep-data');
+        await link('Summary').click();
+        await link('Compose file').click();
+        await until(
+          'the tab has the earlier file',
+          async () => (await field('Compose file').inputValue()) === text,
+        );
+        await plan({ 'Value 1': 'good night' });
+        expect(await page.locator('.plan-object ins').allInnerTexts()).toEqual([
+          '+ spec.env.GREETING: "good night"',
+        ]);
+        await deploy('pasted');
+        await untilServes(url, 'v2 good night hunter4');
+      },
+    );
+
+    step('a route and a job are added in forms, and survive an edit of the file', async () => {
+      await link('pasted').click();
+      await button(page, 'Add a route').click();
+      await fill({ 'Host name': 'pasted.home.arpa', 'Allowed addresses': 'nonsense' });
+      await button(page, 'Save').click();
+      await field('Allowed addresses').and(page.locator('[aria-invalid]')).waitFor();
+      expect(await screenDefects(page, 'route-form')).toEqual([]);
+      await fill({ 'Allowed addresses': '' });
+      await save();
+      await button(page, 'Add a job').click();
+      await fill({ Name: 'tidy', Command: 'echo $API_TOKEN && ls -d /data', Schedule: '0 3 1 1 *' });
+      expect(await screenDefects(page, 'job-form')).toEqual([]);
+      await save();
+      expect(await screenDefects(page, 'app-routes')).toEqual([]);
+      await link('pasted.home.arpa/').click();
+      await button(page, 'Edit').click();
+      await fill({ 'Allowed addresses': '0.0.0.0/0' });
+      await save();
+      await visit(page, '/apps/pasted/compose');
+      await plan({ 'Value 2': 'hunter8' });
+      await deploy('pasted');
+      await untilServes('https://pasted.home.arpa/', 'v2 good night hunter8');
+      expect((await get<Route>('route/pasted-home-arpa')).spec.allow).toEqual(['0.0.0.0/0']);
+      expect(await laptop.orion('run', 'tidy', '-f')).toMatch(/hunter8[^]*\/data/);
+    });
+
+    step('a draft survives a reload, and the storage of the browser does not show it', async () => {
+      await openForm('Compose');
+      await fill({
+        'Compose file': 'services: { a: { command: --requirepass hunter9 } }',
+        ...variables({ A: 'hunter9' }),
+      });
+      const storage = (): Promise<string> => page.evaluate('JSON.stringify([sessionStorage, localStorage])');
+      const asks = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))";
+      await until('the draft is stored', async () => (await page.evaluate(asks)) === false);
+      const stored = await storage();
+      expect(stored).toContain('orion.drafts');
+      expect(stored).not.toMatch(/hunter|services/);
+      await page.reload();
+      expect(await field('Compose file').inputValue()).toContain('hunter9');
+      expect(await field('Value 1').inputValue()).toBe('hunter9');
+    });
+
+    step('an untouched setting keeps its line ends', async () => {
+      writeFileSync(join(lab.directory, 'app.ini'), 'a=1\r\nb=2\r\n');
+      await laptop.orion('setting', 'set', 'ini', '-f', 'app.ini');
+      await visit(page, '/settings/ini');
+      await button(page, 'Set').click();
+      await save();
+      expect((await get<Setting>('setting/ini')).spec.data).toBe('a=1\r\nb=2\r\n');
+    });
+
+    step(
+      'its edit asks before it reverts another change or replaces data, and it goes with the app',
+      async () => {
+        await openPasted();
+        const text = await field('Compose file').inputValue();
+        await fill({ 'Compose file': `${text}# An edit in progress\n` });
+        await laptop.orion('env', 'set', 'pasted-web', 'GREETING=ahoy');
         await plan({}, /changed elsewhere.*GREETING/);
         expect(await button(page, 'Deploy pasted').isDisabled()).toBe(true);
         await plan({ 'Value 1': 'ahoy' });
@@ -359,7 +437,7 @@ journey(
       await plan({ 'Repository URL': push('v1') }, 'Cannot read the repository');
       await plan({ 'Token or SSH key': gitToken }, 'it would go unencrypted');
       await page.getByLabel('Send the token unencrypted').check();
-      await plan({}, /compose.yaml:7.*WORD is required/);
+      await plan({}, /compose.yaml:7.*WORD is required/i);
       await plan(variables({ WORD: 'moin', PASSWORD: 'hunter6' }));
       await deploy('stack');
       const url = await open('stack', 'v1 moin hunter6');

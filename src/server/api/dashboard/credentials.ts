@@ -32,6 +32,7 @@ export interface Credential {
 export interface Seal {
   seal(text: string, purpose: string): string;
   open(sealed: string, purpose: string): string | undefined;
+  keyFor(purpose: string): string;
 }
 
 export type SessionSubject = TokenSubject & Required<Pick<TokenSubject, 'session'>>;
@@ -110,6 +111,11 @@ export class SessionCredentials {
     const content: Content = { subject, expiresMs: this.#clock.wallMs() + lifeMsOf(form) };
     const seal = present(this.#seal, 'a locked cluster seals sessions');
     return seal.seal(JSON.stringify(content), purposeOf(form, key));
+  }
+
+  /** The same in every session of a user, so that a draft outlasts a new login. */
+  draftKeyOf({ name, uid }: TokenSubject): string | undefined {
+    return this.#seal?.keyFor(`drafts ${uid} ${name}`);
   }
 
   /** For Set-Cookie. Without a subject, it removes the cookie. */

@@ -74,6 +74,7 @@ export class Logins {
       name: subject.name,
       role: callerOf(raw).role,
       ticket: this.#credentials.issue('ticket', subject),
+      draftKey: this.#credentials.draftKeyOf(subject),
       ...(isForwarded(raw.socket) && { routed: true }),
       ...(subject.parent !== undefined && { delegated: true }),
       ...(isOwn && !isRemembered && { rememberable: true }),

@@ -29,7 +29,7 @@ import { type Call, handle, type Handler } from '../handle.ts';
 import { type BodyText, bodyTextOf, flag, leftMs } from '../request.ts';
 import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
-import { diffOf } from './diff.ts';
+import { diffOf, valueDiffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
 import { isolationWarnings } from './isolation-notices.ts';
 import { keepWarnings } from './keep-warnings.ts';
@@ -144,13 +144,17 @@ async function tried(
   command: ApplyCommand,
   body: BodyText,
 ): Promise<ApplyResponse> {
-  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), restrictedRoleOf(request.raw));
+  const {
+    result,
+    changes,
+    revisions = [],
+  } = await controlPlane.dryRun(command, leftMs(body), restrictedRoleOf(request.raw));
   const located = await withLines(bodies, body, result);
   const response = responseOf('dryRun', { index: view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));
   return {
     ...response,
-    diff: diffOf(changes),
+    diff: [...diffOf(changes), ...revisions.flatMap(({ row }) => valueDiffOf(view, row))],
     placement,
     warnings: [
       ...warnings,

@@ -3,11 +3,13 @@
 // T1. It covers what users specify: labels, owner and spec. Derived fields (status, versions) are left out.
 // T2. A list counts as one value, since positions mean little. Key order is ignored: it differs between rows and
 //     requests.
+// T3. A service that would get another value of a secret or setting lists that by name, since its spec does not show it.
 
 import { sortedJson } from '../../../lib/sorted-json.ts';
 import type { ObjectOf, OrionObject } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
 import type { ObjectDiff } from '../../../protocol/api/dry-run.ts';
-import type { RowChange } from '../../state/view.ts';
+import type { RowChange, View } from '../../state/view.ts';
 
 const comparedKinds = ['Service', 'Route', 'Job', 'Volume', 'Alert', 'Channel'] as const;
 
@@ -28,6 +30,21 @@ export function diffOf(changes: readonly RowChange[]): ObjectDiff[] {
       .map((path) => one(row, path, { was, will }));
   });
 }
+
+/** T3. Empty for a revision that `view` has already. */
+export const valueDiffOf = (
+  view: Pick<View, 'services'>,
+  { service: name, revision, changedValues = [] }: RevisionRow,
+): ObjectDiff[] =>
+  revision > (view.services.get(name)?.status.revision ?? 0)
+    ? changedValues.map((path) => ({
+        kind: 'Service',
+        name,
+        path,
+        before: 'the value that runs',
+        after: 'its newest value',
+      }))
+    : [];
 
 type Values = ReadonlyMap<string, unknown>;
 

@@ -372,7 +372,7 @@ const apply = {
   tag: 'manifests',
   summary: 'Apply manifests',
   description:
-    'All or nothing, in JSON or YAML. If-Match and If-None-Match require a single service or job, and cannot be combined with prune.',
+    'All or nothing, in JSON or YAML. If-Match and If-None-Match require a single service, job or route, and cannot be combined with prune.',
   query: [
     flagParameter('dryRun', 'validate and plan without writing'),
     flagParameter('prune', 'delete objects that the same owners applied earlier and no longer list'),

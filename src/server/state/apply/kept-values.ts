@@ -16,6 +16,7 @@ import { settingsOf } from '../../../model/services/references.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
+import type { CommandOf } from './validate.ts';
 
 /** The request that brings a value along with manifests. */
 export interface Import {
@@ -95,6 +96,17 @@ export const keptWithout = (
   list: keyof KeptValues,
   name: string,
 ): KeptValues | undefined => keptWhere(kept, (its, other) => its !== list || other !== name);
+
+/** The part of `kept` that the values of a request do not replace. A generated setting replaces none. */
+export const keptDespite = (
+  kept: KeptValues | undefined,
+  { values }: Pick<CommandOf<'manifest.apply'>, 'values'>,
+): KeptValues | undefined =>
+  keptWhere(
+    kept,
+    (list, name) =>
+      !values?.[list].some((one) => one.name === name && !('isGenerated' in one && one.isGenerated)),
+  );
 
 /** The part of `kept` that `spec` uses. */
 export function keptFor(kept: KeptValues | undefined, spec: Service['spec']): KeptValues | undefined {

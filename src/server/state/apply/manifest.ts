@@ -5,7 +5,7 @@
 // M3. Only owners named in the request are pruned.
 // M4. Every setting and secret that a service uses exists, and is within the limits.
 // M5. A manifest asks for the current settings and secrets, also after an undo. An edit, which has a
-//     precondition, changes what runs, and keeps its values.
+//     precondition, changes what runs, and keeps the values that it does not bring.
 // M6. A possible fix of a failed service begins a revision, so that the earlier failure no longer counts.
 
 import type { Issue } from '../../../lib/errors.ts';
@@ -36,13 +36,13 @@ import { withImageDefault, withImageMounts } from './image-volumes.ts';
 import { imageForEdit } from './inherited-image.ts';
 import { refusedIsolation } from './isolation.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
-import { changedValues } from './kept-values.ts';
+import { changedValues, keptDespite } from './kept-values.ts';
 import { leaveUpdates } from './left-updates.ts';
 import { refusedModels } from './models.ts';
 import { absorbNetworks, keepIsolation, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
-import { removedRoutes, routeStatusIn } from './removed-routes.ts';
+import { isPartial, removedRoutes, routeStatusIn } from './removed-routes.ts';
 import { refusedRenames } from './renames.ts';
 import { mayFix, retryFailedDependents } from './retries.ts';
 import {
@@ -94,20 +94,19 @@ export function applyManifests(
     refusedRenames(overlay, command) ??
     refusedModels(overlay, command);
   if (refusal !== undefined) return refusal;
-  const isEdit =
-    command.ifMatch !== undefined && !command.values?.secrets.length && !command.values?.settings.length;
+  const edit = isEdit(overlay, command) ? command : undefined;
   for (const manifest of manifests) {
     for (const wanted of manifest.services) {
-      forgetDefaults(overlay, wanted, isEdit);
+      forgetDefaults(overlay, wanted, edit !== undefined);
       const before = overlay.get('service', wanted.name);
-      const action = applyService(overlay, manifest, wanted, isEdit);
+      const action = applyService(overlay, manifest, wanted, edit);
       const hasMoved = recordOrigins(overlay, wanted.name, before, command.origins ?? []);
       changes.push({ kind: 'Service', name: wanted.name, action: hasMoved ? 'updated' : action });
       recordNetworkNames(overlay, wanted.name, before);
     }
   }
   for (const { owner, routes = [], jobs = [], commit } of manifests) {
-    const status = routeStatusIn(overlay, manifests, owner);
+    const status = isPartial(command) ? undefined : routeStatusIn(overlay, manifests, owner);
     for (const route of routes) changes.push(applyRoute(overlay, owner, route, status));
     for (const job of jobs) changes.push(applyJob(overlay, owner, job, commit));
   }
@@ -134,6 +133,10 @@ export function applyManifests(
     refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
   );
 }
+
+/** M5. Below level 6, a request that brings values counts as a manifest. */
+const isEdit = (overlay: Overlay, { ifMatch, values }: CommandOf<'manifest.apply'>): boolean =>
+  ifMatch !== undefined && (overlay.level >= 6 || !(values?.secrets.length || values?.settings.length));
 
 /** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */
 function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): ApplyResult | undefined {
@@ -183,15 +186,17 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
   return issues;
 }
 
-/** Preconditions refer to one object, so a client that edits a service or job applies it alone. */
+/** Preconditions refer to one object, so a client that edits a service, job or route applies it alone. */
 function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): ApplyResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
-  const [only, ...others] = command.manifests.flatMap(({ services, jobs = [] }) => [
+  const [only, ...others] = command.manifests.flatMap(({ services, jobs = [], routes = [] }) => [
     ...services.map(({ name }) => ({ table: 'service' as const, name })),
     ...jobs.map(({ name }) => ({ table: 'job' as const, name })),
+    ...routes.map(({ name }) => ({ table: 'route' as const, name })),
   ]);
   const hasMore = command.manifests.some(
-    ({ routes, sections }) => (routes ?? sections ?? undefined) !== undefined,
+    ({ routes, sections }) =>
+      ((overlay.level < 6 ? routes : undefined) ?? sections ?? undefined) !== undefined,
   );
   if (only === undefined || others.length > 0 || hasMore || command.prune)
     return refused('INVALID', ['precondition-needs-one', overlay.level]);
@@ -230,14 +235,14 @@ function applyService(
   overlay: Overlay,
   { owner, commit }: Manifest,
   written: ManifestService,
-  isEdit: boolean,
+  edit: Pick<CommandOf<'manifest.apply'>, 'values'> | undefined,
 ): ObjectChange['action'] {
   const existing = overlay.get('service', written.name);
   const updatedSpec = withUpdatedImage(
     overlay,
     existing && currentOf(overlay, existing),
-    existing === undefined || isEdit ? written.spec : keepIsolation(existing, written),
-    isEdit,
+    existing === undefined || edit !== undefined ? written.spec : keepIsolation(existing, written),
+    edit !== undefined,
   );
   const scaled = withImageDefault(overlay, keepScale(updatedSpec, existing?.spec.replicas), existing?.spec);
   const spec = keepDefaults(
@@ -245,7 +250,8 @@ function applyService(
     withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec)),
   );
   const row = existing && currentOf(overlay, existing);
-  const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;
+  const kept = edit && keptDespite(row?.kept, edit); // M5
+  const hasOtherValues = changedValues(overlay, row, { spec, ...(kept && { kept }) }).length > 0;
   const runsAgain =
     existing !== undefined && composeDefaultsLabel in written.labels && startsAgain(overlay, existing);
   const isRevised =
@@ -265,7 +271,6 @@ function applyService(
     );
     return 'created';
   }
-  const kept = isEdit ? row?.kept : undefined; // M5
   // M2.
   const named = withContainerName(overlay, existing, wanted.labels[containerNameLabel]);
   if (!hasOtherValues && !runsAgain && same(named.metadata.labels, wanted.labels)) {

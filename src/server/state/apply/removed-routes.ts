@@ -22,7 +22,7 @@ export const routeStatusIn = (
     ? {}
     : routeStatusFor(manifests.filter((one) => one.owner === owner).flatMap(programsIn));
 
-/** A request with a precondition edits one service or job, and is no file. */
+/** A request with a precondition edits one service, job or route, and is no file. */
 export const isPartial = ({ ifMatch, ifNoneMatch }: Request): boolean =>
   ifMatch !== undefined || ifNoneMatch === true;
 

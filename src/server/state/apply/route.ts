@@ -123,13 +123,15 @@ function missingFor(
   return issues;
 }
 
+/** Without `given`, the route stays in its file, or is new and in none. */
 export function applyRoute(
   overlay: Overlay,
   owner: string,
   { name, spec }: ManifestRoute,
-  status: Route['status'],
+  given: Route['status'] | undefined,
 ): ObjectChange {
   const existing = overlay.get('route', name);
+  const status = given ?? existing?.status ?? {};
   if (existing !== undefined && same(existing.spec, spec)) {
     if (!same(existing.status, status)) overlay.put('route', { ...existing, status });
     return { kind: 'Route', name, action: 'unchanged' };
