@@ -9,11 +9,11 @@ import { setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
+import { parseCredentials, withRestCredentials } from '../../src/model/volumes/target-credentials.ts';
 import { identityPassword } from '../../src/model/volumes/targets.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { lineOf } from '../secrets/opened.ts';
-import { parseCredentials, withRestCredentials } from './credentials.ts';
 import { type Failure, failureIn, isRetrying, KeptLabels } from './failures.ts';
 import type { ResticReport, ResticRequest } from './restic.ts';
 

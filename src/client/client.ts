@@ -8,6 +8,7 @@ import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
 import type { OidcAccount } from '../features/oidc/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
+import type { RecoverySheet } from '../features/recovery-sheet/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
 import type { TargetTest, TestTargetBody } from '../features/volume-backups/schema.ts';
@@ -610,6 +611,11 @@ export class OrionClient {
   async testTarget(name: string, body?: TestTargetBody): Promise<TargetTest> {
     const path = `${objectPath('backuptargets', name)}/test`;
     return this.#connection.json({ method: 'POST', path, ...(body && jsonBody(body, {})) });
+  }
+
+  /** The locations and secrets of all backup targets. It needs the role admin, and counts as a print of the recovery sheet. */
+  async recoverySheet(): Promise<RecoverySheet> {
+    return this.#connection.json({ method: 'POST', path: '/api/recovery-sheet', ...keyOf({}) });
   }
 
   /** Volumes without `backup` are backed up to the default target. */

@@ -2,7 +2,6 @@
 // client.ts, which browsers use directly.
 
 import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
-import type { RecoverySheet } from '../features/recovery-sheet/schema.ts';
 import type { Http } from '../lib/http.ts';
 import type { Node } from '../model/objects.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
@@ -110,11 +109,6 @@ export class OrionClient extends Client {
   /** The variables, files and secrets of the containers of an app. It needs the role admin. */
   async ejection(app: string): Promise<Ejection> {
     return this.connection.json({ method: 'GET', path: `${appPath(app)}/ejection` });
-  }
-
-  /** The locations and secrets of all backup targets. It needs the role admin, and counts as a print of the recovery sheet. */
-  async recoverySheet(): Promise<RecoverySheet> {
-    return this.connection.json({ method: 'POST', path: '/api/recovery-sheet', ...keyOf({}) });
   }
 
   /** `output` is that of `docker save` for the image of a service. It is empty if a registry serves the image to everyone. */

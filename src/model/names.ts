@@ -15,3 +15,10 @@ export function nameFrom(title: string): string {
     .replaceAll(/^-|-$/g, '');
   return name === '' ? 'my-app' : name;
 }
+
+/** `usual`, or else that with the lowest number from 2 that is not taken. */
+export function freeName(usual: string, taken: readonly string[]): string {
+  let name = usual;
+  for (let number = 2; taken.includes(name); number += 1) name = `${usual}-${number}`;
+  return name;
+}

@@ -114,7 +114,10 @@ export const coverage: readonly Entry[] = [
   ),
   alerted('BackupTarget.failure BackupTarget.missingOn.isFailure', 'backup-target-unusable'),
   alerted('Backup.copies.retentionError', 'backup-retention-failed'),
-  alerted('BackupTarget.sheet', 'recovery-sheet-outdated'),
+  alerted(
+    'BackupTarget.sheet BackupTarget.sheetProblem BackupTarget.sheetProblem.message',
+    'recovery-sheet-outdated',
+  ),
   alerted('BackupTarget.checks.error', 'backup-check-failed'),
   alerted('Repository.poll.error', 'repository-failing'),
   alerted(

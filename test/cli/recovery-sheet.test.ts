@@ -1,15 +1,15 @@
 // The recovery sheet as people save and type it, its warnings, and when it is outdated.
 
 import { describe, expect, test } from 'vitest';
-import { gapsOf, type Holdings } from '../../src/cli/install/sheet/gaps.ts';
 import { labelsToInherit } from '../../src/cli/install/sheet/inheriting.ts';
-import { keyIdOf, parseSheet, type Sheet, writeSheet } from '../../src/cli/install/sheet/sheet.ts';
 import { findSheet } from '../../src/features/alerts/find-sheet.ts';
 import { decodeText } from '../../src/lib/text-encoding.ts';
 import type { BackupTarget, Node, Secret, Service } from '../../src/model/objects.ts';
 import { sheetFingerprint, sheetProblem } from '../../src/model/volumes/recovery-sheet.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { stateRepository } from '../../src/platform/pki/sealed-backup.ts';
+import { gapsOf, type Holdings } from '../../src/platform/recovery-sheet/gaps.ts';
+import { keyIdOf, parseSheet, type Sheet, writeSheet } from '../../src/platform/recovery-sheet/sheet.ts';
 import type { View } from '../../src/server/state/view.ts';
 
 const key = newRecoveryKey();

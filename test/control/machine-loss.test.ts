@@ -81,6 +81,26 @@ test('the last copy of an unavailable volume cannot be lost', async () => {
   expect(outcomes).toEqual(['losesCopy', 'lost']);
 });
 
+test.each([
+  { end: 'service.stop', volume: {}, answer: 'yes' },
+  { end: 'service.delete', volume: {}, answer: 'yes' },
+  { end: 'service.delete', volume: { cache: true, copies: 0 }, answer: 'yes' },
+  { end: 'service.stop', volume: { copies: 0 }, answer: 'no' },
+] as const)(
+  'after $end, a volume with $volume counts only if its data is lost',
+  async ({ end, volume, answer }) => {
+    const world = await CopyWorld.with({ volumes: [{ name: 'data', ...volume }] });
+    const verdict = (): string => {
+      const { volumes } = planVolumeLoss('n1', world.facts);
+      return verdictOf({ placement: [], quorum, volumes }).answer;
+    };
+    expect(verdict()).toBe('no');
+    world.run({ kind: end, name: 'db' });
+    await world.pass(3);
+    expect(verdict()).toBe(answer);
+  },
+);
+
 const quorum = { outcome: 'holds', left: 2, need: 2, voters: 3 } as const;
 
 test('a service with automatic failover stops on any node when the quorum is lost', async () => {

@@ -165,7 +165,13 @@ export async function openHomelab({
   const nodes = ['pi-1', 'pi-2', 'pi-3'].map((name): Node =>
     node(name, { state: name === dead ? 'down' : 'ready' }),
   );
-  const items = [...nodes, ...all.flatMap((app) => objectsOf(app, app.node === dead))];
+  const target: OrionObject = {
+    kind: 'BackupTarget',
+    metadata: metadata('nas'),
+    spec: { repository: '/mnt/nas', password: 'key' },
+    status: { isDefault: true },
+  };
+  const items = [target, ...nodes, ...all.flatMap((app) => objectsOf(app, app.node === dead))];
   const peers = demoCluster.peers.map((peer) =>
     Object.assign({}, peer, peer.id === dead && { lastContactMs: 90_000 }),
   );

@@ -27,6 +27,17 @@ function change(driver: Driver, status: Partial<Volume['status']>, resourceVersi
   driver.take({ kind: 'changes', changes: [{ type: 'MODIFIED', object }], resourceVersion });
 }
 
+test('a first copy that a poll reports is no problem', () => {
+  const driver = showing(':pulse');
+  const warnings = ['pi-2 has no whole copy yet'];
+  const poll = (more: Partial<Volume['status']>): string => {
+    driver.take({ kind: 'live', items: [{ ...db.read, status: { ...db.read.status, warnings, ...more } }] });
+    return driver.text();
+  };
+  expect(poll({})).toContain('no whole copy');
+  expect(poll({ isCatchingUp: true })).not.toContain('no whole copy');
+});
+
 test('the live status outlasts a change from the watch, but not a new epoch', () => {
   const driver = showing(':volumes');
   change(driver, { usedBy: ['cron'] }, '18235');

@@ -6,6 +6,7 @@ import { kindView } from '../../src/views/kinds/list.ts';
 import type { Listed, Ref } from '../../src/views/model/refs.ts';
 import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
+import { editDestination } from '../overview/setup/edit.tsx';
 import { may } from '../session/session.ts';
 import { editCertificate, editProgram, editRoute, editSecret, editSetting } from './forms.tsx';
 import { settle } from './settle.tsx';
@@ -39,6 +40,8 @@ export function commandsFor(ref: Ref): readonly Command[] {
 /** Forms for values that do not fit a one-line prompt. Only the dashboard has them. */
 function formsFor(item: Listed): readonly Command[] {
   if (!('kind' in item)) return [];
+  if (item.kind === 'BackupTarget' || item.kind === 'Channel')
+    return may('admin') ? [{ label: 'Edit', key: 'e', run: () => editDestination(item) }] : [];
   if (item.kind === 'Job') return [{ label: 'Edit', key: 'e', run: () => editProgram(item) }];
   if (item.kind === 'Route') return [{ label: 'Edit', key: 'e', run: () => editRoute(item) }];
   if (item.kind === 'Setting') return [{ label: 'Set', key: 'e', run: () => editSetting(item) }];

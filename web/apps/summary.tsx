@@ -2,14 +2,13 @@
 
 import type { VNode } from 'preact';
 import {
-  causesOfApp,
   dataAgesOf,
   eventFilterOf,
   memberFactsOf,
+  problemsOfApp,
   usageOf,
 } from '../../src/views/apps/facts.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
-import { causesOf } from '../../src/views/model/causes.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
 import { addJob, editProgram } from '../actions/forms.tsx';
@@ -20,18 +19,19 @@ import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, Link } from '../ui/text.tsx';
 import { LatestEvents } from '../views/latest-events.tsx';
-import { Problems } from '../views/problems.tsx';
+import { Problems, useProblems } from '../views/problems.tsx';
 import { Routes } from './routes.tsx';
 import { Survival } from './survival.tsx';
 
 export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
-  const { app, volumes, world, nowMs } = subject;
+  const { app, volumes } = subject;
   useCurrentUsage(true);
+  const problems = useProblems();
   const usage = usageOf(subject);
   const { copy, backup } = dataAgesOf(subject);
   return (
     <>
-      <Problems causes={causesOfApp(subject, causesOf(world, nowMs))} />
+      <Problems problems={problemsOfApp(subject, problems)} />
       <div class="columns">
         <Panel
           title={app.jobs.length > 0 ? 'Services and jobs' : 'Services'}

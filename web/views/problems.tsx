@@ -1,8 +1,10 @@
-// What needs attention: one sentence and a button for each cause, with its effects folded away.
+// What needs attention: one sentence and a button for each problem, with the effects of its cause folded away.
 
 import type { VNode } from 'preact';
 import { failoverOffer, fatesOf, fateText } from '../../src/views/explain/fates.ts';
-import { headlineOf } from '../../src/views/explain/headline.ts';
+import { problemsIn, sheetObject } from '../../src/views/explain/problems.ts';
+import type { ShownProblem } from '../../src/views/explain/status-problem.ts';
+import { unsavedObject } from '../../src/views/explain/unsaved-status.ts';
 import type { Cause } from '../../src/views/model/causes.ts';
 import { refOf, refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
@@ -10,8 +12,10 @@ import { plural } from '../../src/views/model/wording.ts';
 import { withLocalTimes } from '../../src/views/time.ts';
 import { type Command, commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
-import { pathOf } from '../paths.ts';
+import { setupCommandsFor } from '../overview/setup/commands.tsx';
+import { appPath, pathOf } from '../paths.ts';
 import { useParam } from '../router.ts';
+import { useSession } from '../session/session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, capitalized, Link, withCode } from '../ui/text.tsx';
@@ -20,15 +24,19 @@ const shownMax = 5;
 const effectsMax = 30;
 const failoversMax = 3;
 
-export function Problems({ causes }: { readonly causes: readonly Cause[] }): VNode | null {
+/** Those of `orion status`. */
+export const useProblems = (): readonly ShownProblem[] =>
+  problemsIn({ world: store.world, wallMs: store.wallMs, isInsecure: !useSession().isLocked });
+
+export function Problems({ problems }: { readonly problems: readonly ShownProblem[] }): VNode | null {
   const [extent, setExtent] = useParam('problems');
-  if (causes.length === 0) return null;
+  if (problems.length === 0) return null;
   const isAll = extent === 'all';
   return (
     <Panel
-      title={plural(causes.length, 'problem')}
+      title={plural(problems.length, 'problem')}
       aside={
-        causes.length > shownMax && (
+        problems.length > shownMax && (
           <button aria-pressed={isAll} onClick={() => setExtent(isAll ? '' : 'all')}>
             Show all
           </button>
@@ -36,25 +44,65 @@ export function Problems({ causes }: { readonly causes: readonly Cause[] }): VNo
       }
     >
       <ul class="list problems">
-        {causes.slice(0, isAll ? undefined : shownMax).map((cause) => (
-          <Problem key={cause.key} cause={cause} />
+        {problems.slice(0, isAll ? undefined : shownMax).map((problem) => (
+          <li key={problem.cause?.key ?? problem.summary} data-row>
+            <Icon name="alert" tone={problem.severity === 'critical' ? 'bad' : 'warn'} />
+            <h3>{withCode(problem.summary)}.</h3>
+            {problem.cause ? <Effects cause={problem.cause} /> : <Steps problem={problem} />}
+          </li>
         ))}
       </ul>
     </Panel>
   );
 }
 
-function Problem({ cause }: { readonly cause: Cause }): VNode {
-  const { ref, tone, why, effects } = cause;
+/** The forms that do what the commands of a problem do. */
+function formsFor({ object }: ShownProblem, isSecure: boolean): readonly Command[] {
+  if (object === sheetObject) return setupCommandsFor('sheet');
+  if (object !== unsavedObject || !isSecure) return [];
+  return setupCommandsFor(store.world.objects.BackupTarget.size === 0 ? 'target' : 'volumes');
+}
+
+function Steps({ problem }: { readonly problem: ShownProblem }): VNode {
+  const { object, detail, steps } = problem;
+  const forms = formsFor(problem, useSession().isLocked);
+  const [, app] = /^app\/(.+)/.exec(object) ?? [];
+  return (
+    <>
+      <div class="fates small dim">
+        {detail.split('\n').map((line) => (
+          <p>{withCode(withLocalTimes(line))}</p>
+        ))}
+        {forms.length === 0 &&
+          steps.map(({ command, note }) => (
+            <p>
+              {withCode(`\`${command}\``)} {note && withCode(note)}
+            </p>
+          ))}
+      </div>
+      <div class="row">
+        {forms.map(({ label, run }) => (
+          <button onClick={run}>{label}</button>
+        ))}
+        {app !== undefined && location.pathname !== appPath(app) && (
+          <a class="button" href={appPath(app)}>
+            Open {app}
+          </a>
+        )}
+      </div>
+    </>
+  );
+}
+
+function Effects({ cause }: { readonly cause: Cause }): VNode {
+  const { ref, why, effects } = cause;
   const all = [cause, ...effects];
   const failovers = failoversOf(cause);
   const fates = fatesOf(cause, store.world);
   const isLost = ref.kind === 'Node' && store.world.nodes.get(ref.name)?.status.state !== 'ready';
   const isExplained = ref.kind !== 'Alert' && !isLost && why !== '';
   return (
-    <li data-row>
-      <Icon name="alert" tone={tone} />
-      <h3>{withCode(headlineOf(cause, store.world))}.</h3>
+    <>
       <div class="fates">
         {fates.map((fate) => (
           <p key={fate.kind}>{fateText(fate)}.</p>
@@ -85,7 +133,7 @@ function Problem({ cause }: { readonly cause: Cause }): VNode {
         ))}
         {all.length > effectsMax && <p class="dim">and {all.length - effectsMax} more</p>}
       </details>
-    </li>
+    </>
   );
 }
 

@@ -1,18 +1,15 @@
 // The causes that belong above a list or a page, because they explain several of its rows.
 
 import type { VNode } from 'preact';
-import { causesOf } from '../../src/views/model/causes.ts';
 import { type KindName, type Ref, refText } from '../../src/views/model/refs.ts';
-import { store } from '../live/store.ts';
-import { Problems } from './problems.tsx';
+import { Problems, useProblems } from './problems.tsx';
 
 /** A row states a problem of its own. */
 export function CausesAffecting({ kind }: { readonly kind: KindName }): VNode {
-  const causes = causesOf(store.world, store.wallMs);
-  return <Problems causes={causes.filter(({ effects }) => effects.some(({ ref }) => ref.kind === kind))} />;
+  const problems = useProblems().filter(({ cause }) => cause?.effects.some(({ ref }) => ref.kind === kind));
+  return <Problems problems={problems} />;
 }
 
 export function OwnCause({ subject }: { readonly subject: Ref }): VNode {
-  const causes = causesOf(store.world, store.wallMs);
-  return <Problems causes={causes.filter(({ ref }) => refText(ref) === refText(subject))} />;
+  return <Problems problems={useProblems().filter(({ object }) => object === refText(subject))} />;
 }

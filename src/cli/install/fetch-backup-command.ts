@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { existsSync } from 'node:fs';
-import { parseCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { parseCredentials } from '../../model/volumes/target-credentials.ts';
 import { saveBackupFile } from '../../platform/fs/backup-file.ts';
 import { parseRecoveryKey } from '../../platform/pki/recovery-key.ts';
 import { textOfFile } from '../../project/input-text.ts';

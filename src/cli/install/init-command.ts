@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { addressOfUrl } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
-import { sheetCommand } from '../../model/volumes/recovery-sheet.ts';
+import { sheetCommand } from '../../model/volumes/targets.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import { engineSocket } from '../../platform/engine/engine-socket.ts';
+import { assertKeyOf, readSheet, type Sheet } from '../../platform/recovery-sheet/sheet.ts';
 import { textOfFile } from '../../project/input-text.ts';
 import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
 import { timeText } from '../../views/time.ts';
@@ -33,7 +34,6 @@ import { fetchState } from './sheet/fetch-state.ts';
 import { renderRows } from './sheet/outcome.ts';
 import { askForKey, assertGone, type Dialogue, requireProgram } from './sheet/preparation.ts';
 import { finishRecovery, isRecoveredFrom, originOf } from './sheet/recovery.ts';
-import { assertKeyOf, readSheet, type Sheet } from './sheet/sheet.ts';
 
 export class ClusterInitCommand extends InstalledCommand {
   static override paths = [['cluster', 'init']];

@@ -2,12 +2,12 @@
 
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { withRestCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../../agent/volume-backups/failures.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { afterTag, sideTag } from '../../model/volumes/sides.ts';
+import { withRestCredentials } from '../../model/volumes/target-credentials.ts';
 import { identityPassword, identityRepository, parallelReads } from '../../model/volumes/targets.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';

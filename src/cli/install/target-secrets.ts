@@ -2,8 +2,8 @@
 
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { credentialNames, parseCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { credentialNames, parseCredentials } from '../../model/volumes/target-credentials.ts';
 import { isLoginOptional, loginFieldsOf } from '../../model/volumes/target-logins.ts';
 import { textOfFile } from '../../project/input-text.ts';
 import type { Context } from '../context.ts';

@@ -1,6 +1,7 @@
 // Finds a recovery sheet that is outdated, or was never printed.
 
-import { sheetCommand, sheetProblem } from '../../model/volumes/recovery-sheet.ts';
+import { sheetProblem } from '../../model/volumes/recovery-sheet.ts';
+import { sheetCommand } from '../../model/volumes/targets.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 

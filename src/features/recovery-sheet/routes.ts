@@ -1,10 +1,13 @@
-// The route of `orion cluster recovery-sheet`. It returns secrets only once the log has recorded who asked.
+// The route of `orion cluster recovery-sheet` and of the dashboard's download.
+// It returns secrets only once the log has recorded who asked.
 
-import { OrionError } from '../../lib/errors.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { sharedAddressIn } from '../../model/network/shared-address.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { sheetFingerprint } from '../../model/volumes/recovery-sheet.ts';
+import { printSheet } from '../../platform/recovery-sheet/print.ts';
 import { callerOf } from '../../server/api/callers.ts';
-import { sendJson } from '../../server/api/context.ts';
+import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { idempotencyKey, jsonResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { stateRepositoryName } from '../volume-backups/repositories.ts';
@@ -44,7 +47,7 @@ export const recoverySheetRoutes = (cluster: string): readonly Handler[] => [
     };
     const { clusterId } = view;
     const targets = [...view.table('backupTarget').values()];
-    const sheet: RecoverySheet = {
+    const content: RecoverySheet = {
       cluster,
       clusterId,
       stateRepository,
@@ -55,9 +58,30 @@ export const recoverySheetRoutes = (cluster: string): readonly Handler[] => [
         ...(credentials !== undefined && { credentials: open(credentials) }),
       })),
     };
+    const sheet = withText(content, context);
     const fingerprint = sheetFingerprint({ clusterId, targets, secrets: view.table('secret').values() });
     const by = callerOf(request.raw).name;
     await commit({ kind: 'recoverySheet.print', fingerprint, by });
     return sendJson(reply.header('cache-control', 'no-store'), 200, sheet);
   }),
 ];
+
+function withText(
+  content: RecoverySheet,
+  { unredactedView: view, controlPlane, clock }: ApiContext,
+): RecoverySheet {
+  const holdings = {
+    targets: [...view.table('backupTarget').values()],
+    backups: [...view.table('backup').values()],
+    volumes: [...view.table('volume').values()],
+    members: [...view.services.values(), ...view.table('job').values()],
+    nodes: [...view.nodes.values()],
+    sharedAddress: sharedAddressIn(view)?.spec.address,
+  };
+  const day = new Date(clock.wallMs()).toISOString().slice(0, 10);
+  try {
+    return { ...content, ...printSheet(content, { holdings, peers: controlPlane.cluster().peers, day }) };
+  } catch (error) {
+    throw new OrionError('CONFLICT', `The sheet cannot be printed: ${messageOf(error)}.`);
+  }
+}

@@ -1,4 +1,4 @@
-// What the cluster contributes to its recovery sheet (src/cli/install/sheet/), and the command that records a print.
+// What the cluster contributes to its recovery sheet (src/platform/recovery-sheet/), and the command that records a print.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
@@ -19,6 +19,8 @@ const recoverySheetSchema = z.strictObject({
       }),
     )
     .describe('All backup targets.'),
+  text: z.string().optional().describe('The sheet, with a blank for the recovery key. Since 0.6.0.'),
+  warnings: z.array(z.string()).readonly().optional().describe('What a recovery would not bring back.'),
 });
 
 export type RecoverySheet = z.infer<typeof recoverySheetSchema>;

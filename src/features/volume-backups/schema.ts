@@ -87,6 +87,13 @@ const statusSchema = z.strictObject({
     })
     .optional()
     .describe('The last recovery sheet. Absent: none has this target.'),
+  sheetProblem: z
+    .strictObject({
+      kind: z.enum(['missing', 'outdated']).describe('missing: none was ever printed.'),
+      message: z.string().describe('The reason.'),
+    })
+    .optional()
+    .describe('Why the cluster needs a new recovery sheet. Only in reads, not in watches.'),
   checks: z.array(checkSchema).optional().describe('The last `restic check` of each repository.'),
   checkRequest: z
     .int()
@@ -97,7 +104,7 @@ const statusSchema = z.strictObject({
 type TargetStatus = z.infer<typeof statusSchema>;
 
 /** The fields of the status that change. `checkedUpTo`: this request for a check is done. */
-export type TargetReport = Omit<TargetStatus, 'checkRequest' | 'isDefault'> & {
+export type TargetReport = Omit<TargetStatus, 'checkRequest' | 'isDefault' | 'sheetProblem'> & {
   readonly checkedUpTo?: number;
 };
 

@@ -1,16 +1,17 @@
 // The view of backup targets.
 
+import type { OrionClient } from '../../client/client.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import {
   missingTargetProblem,
-  checkProblem,
   failedChecks,
   targetProblem,
+  targetProblems,
 } from '../../model/volumes/targets.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
+import { deleteAction, testAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 
 const tones = {
@@ -28,11 +29,6 @@ function stateOf(target: BackupTarget): keyof typeof tones {
   return target.status.identity === undefined ? 'unknown' : 'ready';
 }
 
-const problemsOf = (target: BackupTarget): readonly string[] => [
-  ...[targetProblem(target) ?? []].flat(),
-  ...failedChecks(target).map((check) => checkProblem(target.metadata.name, check)),
-];
-
 function checksOf({ status: { checks = [] } }: BackupTarget): string {
   return checks
     .map(
@@ -40,6 +36,12 @@ function checksOf({ status: { checks = [] } }: BackupTarget): string {
         `${repository}: ${error === undefined ? 'passed' : 'failed'} at ${timeText(time)}`,
     )
     .join('\n');
+}
+
+async function test(client: OrionClient, name: string): Promise<string> {
+  const { nodes, problems } = await client.testTarget(name);
+  if (problems.length > 0) throw new Error(problems.join('; '));
+  return `it works on ${nodes.join(', ')}`;
 }
 
 export const backupTargetView: KindView<BackupTarget> = {
@@ -61,6 +63,7 @@ export const backupTargetView: KindView<BackupTarget> = {
     { ...ageColumn(), leaves: 1 },
     { title: 'REPOSITORY', cell: ({ spec }) => spec.repository, isCut: true },
   ],
+  state: (target) => span(stateOf(target), tones[stateOf(target)]),
   facts: (target) => [
     { title: 'Repository', value: target.spec.repository },
     { title: 'Default', value: target.status.isDefault === true ? 'yes' : '' },
@@ -72,12 +75,15 @@ export const backupTargetView: KindView<BackupTarget> = {
     { title: 'Identity', value: target.status.identity?.id.slice(0, 8) ?? '' },
     { title: 'Only on', value: target.status.identity?.node ?? '' },
     { title: 'Checks', value: checksOf(target) },
-    { title: 'Problems', value: problemsOf(target).join('\n'), tone: 'warn' },
+    { title: 'Problems', value: targetProblems(target).join('\n'), tone: 'warn' },
   ],
-  actions: [{ ...deleteAction('BackupTarget', () => 'its backups stay where they are'), role: 'admin' }],
+  actions: [
+    testAction('backup target', 'test whether the nodes can write to it', test),
+    { ...deleteAction('BackupTarget', () => 'its backups stay where they are'), role: 'admin' },
+  ],
   problem: (target) => {
     const state = stateOf(target);
     if (state === 'ready' || state === 'unknown') return undefined;
-    return { tone: tones[state], state: [span(state, tones[state])], why: problemsOf(target).join('; ') };
+    return { tone: tones[state], state: [span(state, tones[state])], why: targetProblems(target).join('; ') };
   },
 };

@@ -11,8 +11,6 @@ export interface SheetSources {
   readonly secrets: Iterable<Secret>;
 }
 
-export const sheetCommand = 'orion cluster recovery-sheet > sheet.txt';
-
 export function sheetFingerprint({ clusterId, targets, secrets }: SheetSources): string {
   const versions = new Map(Array.from(secrets, ({ metadata, spec }) => [metadata.name, spec.version]));
   const lines = targets.map(({ metadata, spec: { repository, password, credentials = '' } }) =>
@@ -21,10 +19,7 @@ export function sheetFingerprint({ clusterId, targets, secrets }: SheetSources):
   return hash128([clusterId, ...lines.toSorted()].join('\n'));
 }
 
-export interface SheetProblem {
-  readonly kind: 'missing' | 'outdated';
-  readonly message: string;
-}
+export type SheetProblem = NonNullable<BackupTarget['status']['sheetProblem']>;
 
 /** Undefined if the last sheet is current, or if there is neither a sheet nor a backup at a target. */
 export function sheetProblem(sources: SheetSources): SheetProblem | undefined {

@@ -14,6 +14,12 @@ export const passwordRepository = '_password';
 export const defaultTargetOf = (targets: Iterable<BackupTarget>): BackupTarget | undefined =>
   [...targets].find(({ status }) => status.isDefault === true);
 
+export const sheetCommand = 'orion cluster recovery-sheet > sheet.txt';
+
+/** Each target that was read from a peer has it. */
+export const sheetProblemAt = (targets: Iterable<BackupTarget>): BackupTarget['status']['sheetProblem'] =>
+  [...targets].find(({ status }) => status.sheetProblem !== undefined)?.status.sheetProblem;
+
 /** Whether the default target, if there is one, gets its backups. */
 export const followsDefault = (volume: Volume): boolean =>
   !hasOwnBackup(volume) && volume.spec.noBackup !== true && !isCache(volume) && !isOfPreview(volume);
@@ -74,6 +80,11 @@ export const failedChecks = ({ status }: BackupTarget): readonly RepositoryCheck
 
 export const checkProblem = (target: string, { repository, error }: RepositoryCheck): string =>
   `the check of the repository ${repository} at "${target}" has failed: ${error}`;
+
+export const targetProblems = (target: BackupTarget): readonly string[] => [
+  ...[targetProblem(target) ?? []].flat(),
+  ...failedChecks(target).map((check) => checkProblem(target.metadata.name, check)),
+];
 
 /** What is wrong with the target of a volume. */
 export function targetWarnings(target: BackupTarget | undefined, volume: string): readonly string[] {

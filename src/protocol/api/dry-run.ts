@@ -46,6 +46,10 @@ export const plannedVolume = z
       .literal(true)
       .exactOptional()
       .describe('With failsOver: its group continues from current mirrors.'),
+    isIdle: z
+      .literal(true)
+      .exactOptional()
+      .describe('Its apps are stopped or deleted, so it counts only if it is lost.'),
     text: z.string().describe('What is lost and what waits, as a sentence that follows the name.'),
   })
   .describe('One volume that the loss of a node affects.');

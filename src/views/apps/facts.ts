@@ -12,8 +12,9 @@ import { leftOutDataOf, restorableBackupOf } from '../../model/volumes/unsaved-d
 import type { Obstacle } from '../../protocol/api/apps.ts';
 import { type ShownHold, shownHoldIn } from '../explain/hold-text.ts';
 import { namesText } from '../explain/loss.ts';
+import { ofCause } from '../explain/problems.ts';
+import type { ShownProblem } from '../explain/status-problem.ts';
 import { activityText } from '../explain/volume-text.ts';
-import type { Cause } from '../model/causes.ts';
 import { type Span, span } from '../model/cells.ts';
 import { jobSpan } from '../model/job-state.ts';
 import type { Ref } from '../model/refs.ts';
@@ -31,16 +32,22 @@ import { survivalLine } from './survival-line.ts';
 import { survivalTone, survivalVerdict } from './survival.ts';
 import { changeText } from './update.ts';
 
-/** Those of `all` that concern the app, with only its own effects. */
-export function causesOfApp({ app, world }: AppSubject, all: readonly Cause[]): readonly Cause[] {
+/** Those of `all` that concern the app. A cause keeps only its effects on the app. */
+export function problemsOfApp(
+  { app, world }: AppSubject,
+  all: readonly ShownProblem[],
+): readonly ShownProblem[] {
   const isOwn = partOf(app);
   const isAbout = ({ ref }: { readonly ref: Ref }): boolean => {
     const object = objectOf(world, ref);
     return object !== undefined && isOwn(object);
   };
-  return Array.from(all, (cause) => ({ ...cause, effects: cause.effects.filter(isAbout) })).filter(
-    (cause) => isAbout(cause) || cause.effects.length > 0,
-  );
+  return all.flatMap((problem) => {
+    const { cause, apps } = problem;
+    if (cause === undefined) return apps.includes(app.name) ? problem : [];
+    const effects = cause.effects.filter(isAbout);
+    return isAbout(cause) || effects.length > 0 ? ofCause({ ...cause, effects }, world) : [];
+  });
 }
 
 /** Selects its events, without the routine ones of replicas. */

@@ -26,7 +26,7 @@ export function situationsAfter(causes: readonly Cause[], world: World): (app: A
   const fates = causes.flatMap((cause) => fatesOf(cause, world));
   return ({ name, state }) => {
     const fate = fates.find(({ apps }) => apps.includes(name));
-    return (state !== 'stopped' && fate && fateSpan(fate)) || stateSpan(state);
+    return (fate && fateSpan(fate)) ?? stateSpan(state);
   };
 }
 

@@ -9,7 +9,7 @@ import { type Span, span } from '../model/cells.ts';
 import type { Ref } from '../model/refs.ts';
 import { stateIn } from '../model/service-state.ts';
 import type { World } from '../model/world.ts';
-import { appOf, appsText, namedMax } from './headline.ts';
+import { affectedParts, appOf, appsText, namedMax } from './headline.ts';
 
 /** The kinds that need a user come first. */
 const kinds = ['manual', 'stranded', 'automatic', 'running'] as const;
@@ -25,7 +25,7 @@ export interface Fate {
 export function fatesOf(cause: Cause, world: World): readonly Fate[] {
   const { kind: subject, name: node } = cause.ref;
   if (subject !== 'Node' || world.nodes.get(node)?.status.state !== 'down') return [];
-  const parts = groupBy(refsOf(cause), (ref) => appOf(ref, world));
+  const parts = groupBy(affectedParts(cause, world), (ref) => appOf(ref, world));
   const apps = [...parts.keys()].filter((app) => app !== undefined).sort();
   const byKind = groupBy(apps, (app) => fateOf(parts.get(app) ?? [], world));
   return kinds
@@ -48,8 +48,6 @@ function fateOf(parts: readonly Ref[], world: World): Fate['kind'] {
   return onlyWaits || states.includes('unplaced') ? 'stranded' : 'automatic';
 }
 
-const refsOf = (cause: Cause): readonly Ref[] => [cause, ...cause.effects].map(({ ref }) => ref);
-
 const unavailableAmong = (refs: readonly Ref[], world: World): readonly Volume[] =>
   refs
     .flatMap(({ kind, name }): Volume | [] => (kind === 'Volume' && world.objects.Volume.get(name)) || [])
@@ -71,7 +69,7 @@ const canFailOver = ({ status: { failover } }: Volume): boolean =>
 
 /** The volumes that wait for a user. If there are none, those whose automatic failover a user may bring forward. */
 export function failoverOffer(cause: Cause, world: World): readonly Volume[] {
-  const volumes = unavailableAmong(refsOf(cause), world).filter(canFailOver);
+  const volumes = unavailableAmong(affectedParts(cause, world), world).filter(canFailOver);
   const waiting = volumes.filter((one) => !isAutomatic(one));
   return waiting.length > 0 ? waiting : volumes;
 }

@@ -2,6 +2,7 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import { addressName } from '../../model/network/shared-address.ts';
+import { isIdle } from '../../model/volumes/idle.ts';
 import { listed } from '../apps/survival.ts';
 import type { Cause } from '../model/causes.ts';
 import type { Ref } from '../model/refs.ts';
@@ -60,5 +61,15 @@ export function appOf(ref: Ref, world: World): string | undefined {
   return object?.kind === 'Service' || object?.kind === 'Job' ? appNameOf(object) : undefined;
 }
 
+/** The cause and its effects, without the volumes that no running app uses. */
+export function affectedParts({ ref, effects }: Cause, world: World): readonly Ref[] {
+  const members = { services: world.services, jobs: world.objects.Job };
+  const isUsed = (part: Ref): boolean => {
+    const object = objectOf(world, part);
+    return object?.kind !== 'Volume' || !isIdle(object, members);
+  };
+  return [ref, ...effects.map((one) => one.ref).filter(isUsed)];
+}
+
 export const affectedApps = (cause: Cause, world: World): readonly string[] =>
-  [...new Set([cause, ...cause.effects].flatMap(({ ref }) => appOf(ref, world) ?? []))].sort();
+  [...new Set(affectedParts(cause, world).flatMap((ref) => appOf(ref, world) ?? []))].sort();

@@ -35,6 +35,7 @@ export function verdictOf(plan: LossResponse, appOf?: (part: Ref) => string | un
   const volumesThat = (outcome: PlannedVolume['outcome']): readonly string[] =>
     volumes
       .filter((one) => one.outcome === outcome && one.losesNothing !== true)
+      .filter(({ isIdle }) => isIdle !== true || outcome === 'lost')
       .map(({ name }) => appOf?.({ kind: 'Volume', name }) ?? `volume/${name}`);
   const aboutServices: typeof about = (names, text) =>
     about(
@@ -53,7 +54,7 @@ export function verdictOf(plan: LossResponse, appOf?: (part: Ref) => string | un
     ...(address?.outcome === 'lost' ? ['no node would hold the shared address'] : []),
   ];
   if (outages.length > 0) return { answer: 'no', reason: outages.join('; ') };
-  // The placement has no jobs or stopped services, and does not know of images that only one node has.
+  // The placement has no jobs or sleeping services, and does not know of images that only one node has.
   const stuck = (plan.apps ?? []).filter(({ obstacles }) => obstacles.some(({ kind }) => kind === 'no-node'));
   const [noNode] = about(
     stuck.map(({ name }) => `app/${name}`),
@@ -75,7 +76,7 @@ export function verdictOf(plan: LossResponse, appOf?: (part: Ref) => string | un
     interrupted,
     (names) => `${names} would restart on another node`,
   );
-  const isMirrored = volumes.some(({ losesNothing }) => losesNothing);
+  const isMirrored = volumes.some(({ losesNothing, isIdle }) => losesNothing && !isIdle);
   return { answer: 'yes', reason: isMirrored ? `${reason}; the failover loses nothing` : reason };
 }
 

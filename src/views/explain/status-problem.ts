@@ -1,4 +1,6 @@
-// A problem as `orion status` shows it.
+// A problem as `orion status` and both UIs show it.
+
+import type { Cause } from '../model/causes.ts';
 
 export interface Step {
   readonly command: string;
@@ -15,4 +17,9 @@ export interface StatusProblem {
   readonly detail: string;
   readonly apps: readonly string[];
   readonly steps: readonly Step[];
+}
+
+export interface ShownProblem extends StatusProblem {
+  /** Set if it is one cause among the objects, whose effects the UIs can unfold. */
+  readonly cause?: Cause;
 }

@@ -1,4 +1,4 @@
-// The part of `orion status` about data that no backup has.
+// The problem of data that no backup has.
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
@@ -7,6 +7,9 @@ import { hasUndeclaredData } from '../apps/left-out.ts';
 import type { World } from '../model/world.ts';
 import { appsText } from './headline.ts';
 import type { StatusProblem } from './status-problem.ts';
+
+/** The `object` of this problem. */
+export const unsavedObject = 'backuptargets';
 
 /** The apps that write outside of volumes, without having said that they need no backup of that. */
 export function appsWithLeftOutData(world: World): readonly string[] {
@@ -25,7 +28,7 @@ export function unsavedDataProblem(world: World, isInsecure: boolean): StatusPro
   const command =
     target === undefined ? 'orion target add NAME REPOSITORY' : `orion target default ${target}`;
   return {
-    object: 'backuptargets',
+    object: unsavedObject,
     severity: 'warning',
     summary: `The data of ${appsText(apps)} has no backup`,
     detail: `The cluster has no ${target === undefined ? 'backup' : 'default'} target. A volume that needs no backup takes \`backup: off\`, and other data the label \`${noBackupLabel}\` on its service.`,

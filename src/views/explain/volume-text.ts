@@ -56,9 +56,9 @@ export function activityText({ status }: Volume, steps?: number): string {
   return `${operationVerbs[kind]} ${to}: ${own ?? stepTexts[step]}`;
 }
 
-/** Whether its services would wait for a user after the loss. */
-export const isUnavailable = ({ outcome }: PlannedVolume): boolean =>
-  outcome === 'waits' || outcome === 'lost';
+/** Whether its services would wait for a user after the loss, or its data would be gone. */
+export const isUnavailable = ({ outcome, isIdle }: PlannedVolume): boolean =>
+  (outcome === 'waits' && isIdle !== true) || outcome === 'lost';
 
 /** Where a failover would continue. A string says why there is none. `nodeOf` returns undefined for a deleted node. `subject`: for hints. */
 export function failoverTarget(

@@ -14,7 +14,7 @@ import type { Stats } from '../../protocol/api/watch.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
 import { failureText, fetched, type Screen } from './failure-text.ts';
-import { StatusFeed } from './status-feed.ts';
+import { polledCollections, StatusFeed } from './status-feed.ts';
 import { UsageFeed } from './usage-feed.ts';
 
 /** How long a peer may be without a leader before another peer is tried. */
@@ -67,7 +67,7 @@ export class Feed {
     this.#kinds = options.kinds ?? shownKinds;
     this.#client = this.#openClient(this.#peers);
     this.usage = new UsageFeed(() => this.#client, this.#onInput);
-    this.#statusFeeds = (['volumes', 'repositories'] as const).map(
+    this.#statusFeeds = polledCollections.map(
       (collection) => new StatusFeed(collection, () => this.#client, this.#onInput, this.#stop.signal),
     );
   }

@@ -1,4 +1,4 @@
-// Polls the live status of volumes or repositories, which watches do not carry. Lists and the problems on the first page show it.
+// Polls the live status of one collection, which watches do not carry. Lists and the problems on the first page show it.
 //
 // V1. A cluster without such objects gets no request, and the next request waits for the previous response.
 // V2. A failed request keeps the last status on the screen. The watch reports outages.
@@ -10,8 +10,12 @@ import type { Input } from '../model/messages.ts';
 
 const pollMs = 2_000;
 
+export const polledCollections = ['volumes', 'repositories', 'backuptargets'] as const;
+
+type PolledCollection = (typeof polledCollections)[number];
+
 export class StatusFeed {
-  readonly #collection: 'volumes' | 'repositories';
+  readonly #collection: PolledCollection;
   readonly #client: () => OrionClient;
   readonly #onInput: (input: Input) => void;
   readonly #stop: AbortSignal;
@@ -21,7 +25,7 @@ export class StatusFeed {
   #hasNews = false;
 
   constructor(
-    collection: 'volumes' | 'repositories',
+    collection: PolledCollection,
     client: () => OrionClient,
     onInput: (input: Input) => void,
     stop: AbortSignal,

@@ -1,7 +1,7 @@
 // The inputs of the model and the effects that it requests. It has no other contact with the outside.
 
 import type { OrionClient } from '../../client/client.ts';
-import type { OrionObject, Repository, Volume } from '../../model/objects.ts';
+import type { OrionObject } from '../../model/objects.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
@@ -9,6 +9,7 @@ import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
 import type { PeerEvent } from './freshness.ts';
+import type { Polled } from './live-status.ts';
 import type { Memory } from './memory.ts';
 import type { Fetched } from './response.ts';
 import type { UsageQuery } from './usage.ts';
@@ -50,7 +51,7 @@ export type Input =
   | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse> }
   | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
   /** All volumes or all repositories, with their live status. */
-  | { readonly kind: 'live'; readonly items: readonly (Volume | Repository)[] }
+  | { readonly kind: 'live'; readonly items: readonly Polled[] }
   | { readonly kind: 'summaries'; readonly response: Summaries }
   | { readonly kind: 'usage.now'; readonly response: Fetched<Usage> }
   | { readonly kind: 'usage.service'; readonly name: string; readonly response: Fetched<ServiceUsage> }

@@ -54,6 +54,21 @@ export const askAfter = <T>(
   },
 });
 
+/** `test` resolves with its result, and rejects with the reason of a failure. */
+export const testAction = (
+  noun: string,
+  description: string,
+  test: (client: OrionClient, name: string) => Promise<string>,
+): KindAction<unknown> => ({
+  key: 'T',
+  hint: 'test',
+  description,
+  role: 'admin',
+  label: 'Test',
+  run: (names) =>
+    send(names.map((name) => write(`test the ${noun} ${name}`, (client) => test(client, name), String))),
+});
+
 export const deleteKey = 'ctrl-d';
 
 /** `effect` describes the consequence for one object. */

@@ -2,13 +2,14 @@
 //
 // W1. Lists and changes may overlap, so an older message never replaces an object or restores a deleted one.
 // W2. Stats are kept in rings, so memory grows only with the cluster, not with time.
-// W3. The live status of a volume or repository comes from polls. It outlasts changes from the watch, but not a volume's epoch.
+// W3. The live status (live-status.ts) comes from polls. It outlasts changes from the watch, but not a volume's epoch.
 
 import { isKind, type ObjectKind, objectKinds } from '../../model/kinds.ts';
-import type { Assignment, ObjectOf, OrionObject, Repository, Run, Volume } from '../../model/objects.ts';
+import type { Assignment, ObjectOf, OrionObject, Run } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
+import { type Polled, withLiveStatus } from './live-status.ts';
 import type { Change } from './messages.ts';
 import { Plans } from './plans.ts';
 import { Rebalance } from './rebalance.ts';
@@ -75,21 +76,16 @@ export class World {
     this.version = version;
     for (const { type, object } of changes) {
       if (type === 'DELETED') this.#remove(object);
-      else if (object.kind === 'Volume')
-        this.#put(withLiveStatus(object, this.objects.Volume.get(object.metadata.name)));
-      else if (object.kind === 'Repository')
-        this.#put(withPoll(object, this.objects.Repository.get(object.metadata.name)));
-      else this.#put(object);
+      else this.#put(withLiveStatus(object, this.objects[object.kind].get(object.metadata.name)));
     }
   }
 
-  /** Takes the live status of volumes and repositories from a poll (W3). */
-  refreshLiveStatus(polled: readonly (Volume | Repository)[], wallMs: number): void {
+  /** Takes the live status from a poll (W3). */
+  refreshLiveStatus(polled: readonly Polled[], wallMs: number): void {
     for (const one of polled) {
       if (one.kind === 'Volume') this.volumesReadMs = wallMs;
       const known = this.objects[one.kind].get(one.metadata.name);
-      if (known?.kind === 'Volume' && one.kind === 'Volume') this.#put(withLiveStatus(known, one));
-      if (known?.kind === 'Repository' && one.kind === 'Repository') this.#put(withPoll(known, one));
+      if (known !== undefined) this.#put(withLiveStatus(known, one));
     }
   }
 
@@ -190,29 +186,6 @@ export const itemsOf = (world: World, kind: KindName): readonly Listed[] =>
 /** The name that users know: `hello/0`. */
 export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${spec.index}`;
 
-/** Carries the live status over from `source`, unless that has another uid or epoch (W3). */
-function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
-  if (source?.metadata.uid !== volume.metadata.uid || source.status.epoch !== volume.status.epoch)
-    return volume;
-  const { copies, sizeBytes, bytesPerDay, pause, progress, groupedWith, outage, failover, warnings } =
-    source.status;
-  return {
-    ...volume,
-    status: {
-      ...volume.status,
-      copies,
-      sizeBytes,
-      bytesPerDay,
-      pause,
-      progress,
-      groupedWith,
-      outage,
-      failover,
-      warnings,
-    },
-  };
-}
-
 const shareOf = (part: number, whole: number): number => (whole <= 0 ? 0 : part / whole);
 
 function addTo(index: Map<string, Set<string>>, key: string, name: string): void {
@@ -226,8 +199,3 @@ function removeFrom(index: Map<string, Set<string>>, key: string, name: string):
   names?.delete(name);
   if (names?.size === 0) index.delete(key);
 }
-
-const withPoll = (repository: Repository, source: Repository | undefined): Repository => ({
-  ...repository,
-  status: { ...repository.status, poll: source?.status.poll },
-});

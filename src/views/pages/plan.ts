@@ -86,12 +86,15 @@ const volumeOutcomes: Readonly<Record<PlannedVolume['outcome'], Span>> = {
   losesCopy: span('stays', 'warn'),
 };
 
-const effectOnVolume = ({ name, outcome, text, losesNothing }: PlannedVolume): Effect => ({
-  name: `volume/${name}`,
-  outcome: losesNothing ? span('the mirror', 'good') : volumeOutcomes[outcome],
-  why: text,
-  ref: { kind: 'Volume', name },
-});
+function effectOnVolume({ name, outcome, text, losesNothing, isIdle }: PlannedVolume): Effect {
+  const shown = losesNothing ? span('the mirror', 'good') : volumeOutcomes[outcome];
+  return {
+    name: `volume/${name}`,
+    outcome: isIdle && outcome !== 'lost' ? span(shown.text, 'dim') : shown,
+    why: text,
+    ref: { kind: 'Volume', name },
+  };
+}
 
 const columns: readonly Column<Effect>[] = [
   { title: 'NAME', cell: ({ name }) => name, max: 40 },

@@ -1,7 +1,8 @@
 // Pulse: an overview of the cluster, with its problems, load and latest events.
 
 import { type ShownNodeState, shownNodeState } from '../../model/scheduling/node.ts';
-import { causesOf } from '../model/causes.ts';
+import { problemsIn } from '../explain/problems.ts';
+import type { Step } from '../explain/status-problem.ts';
 import { type Line, lineWidth, type Span, span, window, wrapWords } from '../model/cells.ts';
 import { bar, type Glyphs, loadTone } from '../model/glyphs.ts';
 import { refText } from '../model/refs.ts';
@@ -11,12 +12,12 @@ import type { View, ViewContext } from '../model/view.ts';
 import { age, percent } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
-import { causeLine, fateLines } from './cause-lines.ts';
 import { latestFirst, regardingText } from './events.ts';
+import { fateLines, problemLine } from './problem-lines.ts';
 
 const graphHeight = 4;
 const barWidth = 20;
-/** Of each cause. */
+/** Of each problem. */
 const effectsMax = 3;
 
 export const pulseView: View = {
@@ -133,12 +134,15 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
 }
 
 function problemLines(context: ViewContext): readonly Line[] {
-  const causes = causesOf(context.world, context.now.wallMs);
-  if (causes.length === 0) return [[span(' No problems', 'good')]];
+  const problems = problemsIn({ world: context.world, wallMs: context.now.wallMs });
+  if (problems.length === 0) return [[span(' No problems', 'good')]];
   const names = volumeNamesIn(context.world);
-  return causes.flatMap((cause) => {
-    const fates = fateLines(cause, context.world);
-    if (fates.length > 0) return [causeLine(cause, context)].concat(fates);
+  return problems.flatMap((problem) => {
+    const { cause, steps } = problem;
+    const first = [problemLine(problem, context)];
+    if (cause === undefined) return first.concat(steps.map(stepLine));
+    const fates = fateLines(problem, context.world);
+    if (fates.length > 0) return first.concat(fates);
     const effects = cause.effects.filter(({ ref }) => ref.kind !== 'Alert'); // They repeat the others.
     const lines = effects.slice(0, effectsMax).map(({ ref, state, why }): Line => {
       const line = [
@@ -149,9 +153,14 @@ function problemLines(context: ViewContext): readonly Line[] {
       return window(line, 0, context.width);
     });
     const more = effects.length - effectsMax;
-    return [causeLine(cause, context)].concat(lines, more > 0 ? [[span(`   and ${more} more`, 'dim')]] : []);
+    return first.concat(lines, more > 0 ? [[span(`   and ${more} more`, 'dim')]] : []);
   });
 }
+
+const stepLine = ({ command, note }: Step): Line => [
+  span(`   ${command}`),
+  span(note === undefined ? '' : `  # ${note}`, 'dim'),
+];
 
 function eventLines(context: ViewContext): readonly Line[] {
   const { world, now, height } = context;

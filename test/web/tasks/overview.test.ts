@@ -2,7 +2,7 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { backupLimits } from '../../../src/features/volume-backups/limits.ts';
 import type { Node } from '../../../src/model/objects.ts';
+import { parseSheet } from '../../../src/platform/recovery-sheet/sheet.ts';
 import { freePorts } from '../../e2e/ports.ts';
 import { startCluster } from '../../hosts/cluster.ts';
 import { canHost, Hosts } from '../../hosts/hosts.ts';
@@ -40,6 +41,8 @@ journey(
     let page: Page;
     let urls: readonly [route: string, port: string];
     let file: string;
+    /** Of the first backup target. */
+    let password: string;
 
     const secrets = async (): Promise<readonly string[]> =>
       (await rig.orion.client.listAll('secrets')).items.map(({ metadata }) => metadata.name);
@@ -146,7 +149,7 @@ journey(
       await expect.poll(() => pollsSincePlan, { timeout: 120_000 }).toBeGreaterThanOrEqual(6);
     });
 
-    step('three clicks add a channel and test it', async () => {
+    step('three clicks add a channel and test it, and its page edits and tests it', async () => {
       const messages: string[] = [];
       const server = createServer((request, response) => {
         void text(request).then((body) => response.end(String(messages.push(`${request.url} ${body}`))));
@@ -168,63 +171,128 @@ journey(
       expect((await rig.orion.client.get('channels', 'alerts')).spec).toEqual({
         ntfy: '${secrets.alerts-channel}',
       });
+
+      await visit(page, '/channels/alerts');
+      await button(page, 'Edit').click();
+      await page
+        .getByLabel('URL')
+        .fill(`http://127.0.0.1:${(server.address() as AddressInfo).port}/other-topic`);
+      expect(await screenDefects(page, 'edit-channel')).toEqual([]);
+      await button(page, 'Save').click();
+      await button(page.getByRole('dialog'), 'Close').click();
+      await button(page, 'Test').click();
+      await see(page, /test the channel alerts: sent/i);
+      expect(messages).toContainEqual(expect.stringMatching(/other-topic.*test/is));
+      await visit(page, '/');
     });
 
     step('a backup target that is refused leaves no secret', async () => {
       const before = await secrets();
-      await button(page, 'Add a backup target').click();
+      await button(stepOf(page, 'Backup target'), 'Add a backup target').click();
       await page.getByLabel('Repository').fill('nas');
       await page.getByLabel('I have stored it').check();
       await button(page, 'Save').click();
-      await see(page, 'repository: write an absolute path');
+      await see(page, /repository: write an absolute path/i);
       await page.getByLabel('Repository').fill(`s3:${urls[1]}/bucket`);
       await page.getByLabel('Access key ID').fill('id');
       await page.getByLabel('Secret access key').fill('x'.repeat(backupLimits.secretBytesMax));
       await button(page, 'Save').click();
-      await see(page, /credentials: the secret .* is larger/);
+      await see(page, /credentials: the secret .* is larger/i);
       expect(await screenDefects(page, 'backup-target')).toEqual([]);
       await button(page, 'Cancel').click();
       expect(await secrets()).toEqual(before);
     });
 
     step.skipIf(!hasRestic)(
-      'four clicks correct a target, and schedule backups with its password',
+      'a target that fails is not done, also after its backups are scheduled',
+      async () => {
+        const [closed] = await freePorts(1);
+        const dialog = page.getByRole('dialog');
+        await button(stepOf(page, 'Backup target'), 'Add a backup target').click();
+        await page.getByLabel('Repository').fill(`rest:http://127.0.0.1:${closed}/`);
+        password = await page.getByLabel('Encryption password').inputValue();
+        await page.getByLabel('I have stored it').check();
+        await button(page, 'Save').click();
+        await see(dialog, /is unreachable.*connection refused.*check its address/);
+        await button(dialog, 'Close').click();
+        await visit(page, '/volumes');
+        await button(page, 'Schedule backups').click();
+        await button(page, 'Save').click();
+        await see(dialog, /offsite does not work/);
+        await button(dialog, 'Cancel').click();
+        await visit(page, '/');
+        await see(stepOf(page, 'Backup target'), /cannot be used/);
+        expect(await stepOf(page, 'Backup target').getByRole('button').allInnerTexts()).toEqual([
+          'Edit',
+          'Test',
+        ]);
+        expect(await screenDefects(page, 'failing-target')).toEqual([]);
+      },
+    );
+
+    step.skipIf(!hasRestic)(
+      'two clicks correct it, and make the first backup with its password',
       async () => {
         const repository = madeDirectory(join(rig.orion.cluster.directory, 'offsite'));
-        const { spec } = await rig.orion.volume('wiki-db');
-        let password = '';
-        const [closed] = await freePorts(1);
         const clicks = await rig.clicksOf(async () => {
-          await button(page, 'Add a backup target').click();
-          await page.getByLabel('Repository').fill(`rest:http://127.0.0.1:${closed}/`);
-          await page.getByLabel('I have stored it').check();
-          await button(page, 'Save').click();
-          await see(page.getByRole('dialog'), /is unreachable.*connection refused.*check its address/);
+          await button(stepOf(page, 'Backup target'), 'Edit').click();
           await page.getByLabel('Repository').fill(repository);
-          password = await page.getByLabel('Encryption password').inputValue();
+          expect(await screenDefects(page, 'edit-target')).toEqual([]);
           await button(page, 'Save').click();
           await see(page, 'The target offsite works on');
           await see(stepOf(page, 'Backup target'), /^Done$/);
         });
-        expect(clicks).toBe(4);
-        expect((await rig.orion.volume('wiki-db')).spec).toEqual({
-          ...spec,
-          backup: { to: 'offsite', isDefault: true },
-        });
-        expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
-        // The schedule may have started one already.
-        await rig.orion.cluster.until(
-          'a backup succeeds',
-          async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
-        );
+        expect(clicks).toBe(2);
+        expect((await rig.orion.volume('wiki-db')).spec.backup).toEqual({ to: 'offsite', isDefault: true });
         await see(rowOf(page, 'Apps', 'wiki'), 'Backed up');
         const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
-        expect(
-          execFileSync('restic', args, {
-            env: { ...process.env, RESTIC_PASSWORD: password },
-            encoding: 'utf8',
-          }),
-        ).toContain('notes');
+        const env = { ...process.env, RESTIC_PASSWORD: password };
+        expect(execFileSync('restic', args, { env, encoding: 'utf8' })).toContain('notes');
+      },
+    );
+
+    step.skipIf(!hasRestic)(
+      'the recovery sheet is a problem and a step, until it is downloaded',
+      async () => {
+        const problem = page.getByRole('heading', { name: 'The recovery sheet is missing.' });
+        await problem.waitFor();
+        expect((await rig.orion.cli('status')).stdout).toContain('The recovery sheet is missing.');
+        expect(await screenDefects(page, 'missing-sheet')).toEqual([]);
+        await button(stepOf(page, 'Recovery sheet'), 'Get the recovery sheet').click();
+        const [download] = await Promise.all([
+          page.waitForEvent('download'),
+          button(page, 'Download').click(),
+        ]);
+        const { targets } = parseSheet(readFileSync(await download.path(), 'utf8'), 'sheet.txt');
+        expect(targets).toMatchObject([{ name: 'offsite', password }]);
+        await see(page.getByRole('dialog'), 'is a directory');
+        expect(await screenDefects(page, 'sheet')).toEqual([]);
+        await button(page.getByRole('dialog'), 'Close').click();
+        await problem.waitFor({ state: 'detached' });
+        await see(stepOf(page, 'Recovery sheet'), /^Done$/);
+      },
+    );
+
+    step.skipIf(!hasRestic)(
+      'after a second target, the default stays selected, and the sheet is outdated',
+      async () => {
+        await visit(page, '/backuptargets');
+        await button(page, 'Add a backup target').click();
+        await page.getByLabel('Name').fill('attic');
+        await page.getByLabel('Repository').fill(madeDirectory(join(rig.orion.cluster.directory, 'attic')));
+        await page.getByLabel('I have stored it').check();
+        await button(page, 'Save').click();
+        await see(page, /attic works on .* not the default/);
+        await visit(page, '/volumes');
+        await button(page, 'Schedule backups').click();
+        const dialog = page.getByRole('dialog');
+        expect(await dialog.locator('option:checked').textContent()).toBe('offsite (default)');
+        await dialog.getByRole('combobox').selectOption('attic');
+        await see(dialog, 'All apps switch from offsite to attic');
+        expect(await screenDefects(page, 'default-target')).toEqual([]);
+        await button(dialog, 'Cancel').click();
+        await visit(page, '/');
+        await see(stepOf(page, 'Recovery sheet'), /is outdated/);
       },
     );
 

@@ -2,11 +2,11 @@
 
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
 import {
-  causesOfApp,
   dataAgesOf,
   eventFilterOf,
   holdOf,
   memberFactsOf,
+  problemsOfApp,
   survivalOf,
   updateFactsOf,
   usageOf,
@@ -14,15 +14,15 @@ import {
 import type { AppSubject } from '../../../src/views/apps/subject.ts';
 import { diagnosisLines } from '../../../src/views/explain/diagnosis-lines.ts';
 import { diagnoseIn } from '../../../src/views/explain/diagnosis.ts';
+import { problemsIn } from '../../../src/views/explain/problems.ts';
 import { volumePlaceOf } from '../../../src/views/explain/volume-place.ts';
 import { field, heading } from '../../../src/views/kinds/facts.ts';
 import type { LiveContext } from '../../../src/views/kinds/kind-view.ts';
-import { causesOf } from '../../../src/views/model/causes.ts';
 import { type Line, span, wrapWords } from '../../../src/views/model/cells.ts';
 import { type Ref, refOf, refText } from '../../../src/views/model/refs.ts';
 import { age } from '../../../src/views/model/wording.ts';
-import { causeLine } from '../../../src/views/pages/cause-lines.ts';
 import { describeLines, eventLines } from '../../../src/views/pages/describe.ts';
+import { problemLine } from '../../../src/views/pages/problem-lines.ts';
 import { coresOf, formatBytes } from '../../../src/views/text.ts';
 import { volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 import { appIn } from './subjects.ts';
@@ -84,8 +84,9 @@ export function appWhyLines(name: string, context: LiveContext): readonly Line[]
 
 function troubleLines(subject: AppSubject, context: LiveContext): readonly Line[] {
   const hold = holdOf(subject);
+  const problems = problemsIn({ world: subject.world, wallMs: subject.nowMs });
   return [
-    ...causesOfApp(subject, causesOf(subject.world, subject.nowMs)).map((cause) => causeLine(cause, context)),
+    ...problemsOfApp(subject, problems).map((problem) => problemLine(problem, context)),
     ...(hold === undefined ? [] : [field(hold.label, span(hold.text, 'warn'))]),
   ];
 }

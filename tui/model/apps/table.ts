@@ -1,24 +1,24 @@
-// The table of apps, below the causes of all problems. Apps in trouble come first, and each unfolds into its services and jobs.
+// The table of apps, below all problems. Apps in trouble come first, and each unfolds into its services and jobs.
 
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { appNamed, appNameOf } from '../../../src/model/apps.ts';
 import { type App, appsOf, severityOf } from '../../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
 import {
-  causesOfApp,
   dataAgesOf,
   holdOf,
   memberFactsOf,
+  problemsOfApp,
   survivalOf,
   updateFactsOf,
   usageOf,
 } from '../../../src/views/apps/facts.ts';
 import { type AppSubject, subjectOf } from '../../../src/views/apps/subject.ts';
 import { type Fate, fatesOf } from '../../../src/views/explain/fates.ts';
-import { affectedApps } from '../../../src/views/explain/headline.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
+import { problemsIn } from '../../../src/views/explain/problems.ts';
+import type { ShownProblem } from '../../../src/views/explain/status-problem.ts';
 import { kindView } from '../../../src/views/kinds/list.ts';
-import { type Cause, causesOf } from '../../../src/views/model/causes.ts';
 import { type Line, type Span, span, wrapWords } from '../../../src/views/model/cells.ts';
 import { refOf, refText } from '../../../src/views/model/refs.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
@@ -26,20 +26,20 @@ import { stateSpan } from '../../../src/views/model/states.ts';
 import { type Column, lineRow, type Row, rowsOf, type TableBody } from '../../../src/views/model/table.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
 import { plural } from '../../../src/views/model/wording.ts';
-import { causeLine, fateLines } from '../../../src/views/pages/cause-lines.ts';
+import { fateLines, problemLine } from '../../../src/views/pages/problem-lines.ts';
 import { coresOf, formatBytes } from '../../../src/views/text.ts';
 import { volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 
 interface Item extends App {
   readonly subject: AppSubject;
   /** The most severe one that affects it. */
-  readonly cause: Cause | undefined;
+  readonly problem: ShownProblem | undefined;
   /** While its machine is down. */
   readonly fate: Fate['kind'] | undefined;
 }
 
-/** A cause that needs more lines is shown without its reason. */
-const causeLinesMax = 2;
+/** A problem that needs more lines is shown without its reason. */
+const problemLinesMax = 2;
 
 export const appsView: View = {
   id: 'apps',
@@ -52,18 +52,18 @@ export const appsView: View = {
 
 function tableOf(context: ViewContext): TableBody {
   const { world, now } = context;
-  const causes = causesOf(world, now.wallMs);
-  const causeByApp = new Map(
-    causes.toReversed().flatMap((cause) => affectedApps(cause, world).map((app) => [app, cause] as const)),
+  const problems = problemsIn({ world, wallMs: now.wallMs });
+  const problemByApp = new Map(
+    problems.toReversed().flatMap((one) => one.apps.map((app) => [app, one] as const)),
   );
-  const fates = causes.flatMap((cause) => fatesOf(cause, world));
+  const fates = problems.flatMap(({ cause }) => (cause === undefined ? [] : fatesOf(cause, world)));
   const members = groupBy([...world.services.values(), ...world.objects.Job.values()], appNameOf);
   const items = appsOf(world, endpointsIn(world), valueOf(world.plans.apps)).flatMap((one): Item | [] => {
     const app = appNamed(one.name, members.get(one.name) ?? []);
     if (app === undefined) return [];
     const subject = subjectOf(app, { world, view: one.view, nowMs: now.wallMs });
-    const fate = fates.find(({ apps }) => one.state !== 'stopped' && apps.includes(one.name))?.kind;
-    return Object.assign(one, { subject, cause: causeByApp.get(one.name), fate });
+    const fate = fates.find(({ apps }) => apps.includes(one.name))?.kind;
+    return Object.assign(one, { subject, problem: problemByApp.get(one.name), fate });
   });
   const rows = rowsOf(
     columns,
@@ -80,20 +80,20 @@ function tableOf(context: ViewContext): TableBody {
   const empty = world.listed
     ? 'no apps: orion start compose.yaml'
     : 'waiting for the first response from a peer';
-  return { kind: 'table', columns, rows, empty, keepsChildren: true, above: causeLines(causes, context) };
+  return { kind: 'table', columns, rows, empty, keepsChildren: true, above: problemLines(problems, context) };
 }
 
-/** The first cause, and as many more as fit a third of the body. */
-function causeLines(causes: readonly Cause[], context: ViewContext): readonly Line[] {
+/** The first problem, and as many more as fit a third of the body. */
+function problemLines(problems: readonly ShownProblem[], context: ViewContext): readonly Line[] {
   const { width, height, world } = context;
   const lines: Line[] = [];
-  for (const [at, cause] of causes.entries()) {
-    const line = causeLine(cause, context);
+  for (const [at, problem] of problems.entries()) {
+    const line = problemLine(problem, context);
     const whole = wrapWords(line, width, 3);
-    const headline = whole.length <= causeLinesMax ? whole : wrapWords(line.slice(0, 1), width, 3);
-    const own = [...headline, ...fateLines(cause, world).flatMap((fate) => wrapWords(fate, width, 5))];
+    const headline = whole.length <= problemLinesMax ? whole : wrapWords(line.slice(0, 1), width, 3);
+    const own = [...headline, ...fateLines(problem, world).flatMap((fate) => wrapWords(fate, width, 5))];
     if (at > 0 && lines.length + own.length > height / 3) {
-      lines.push([span(`   and ${plural(causes.length - at, 'more problem')}: press 0`, 'dim')]);
+      lines.push([span(`   and ${plural(problems.length - at, 'more problem')}: press 0`, 'dim')]);
       break;
     }
     lines.push(...own);
@@ -157,9 +157,9 @@ function stateOf({ state, subject, fate }: Item): Span {
 
 /** Broken apps come first, and stopped ones last. Of two alike, one with a problem leads, above all one that needs a failover. */
 function urgencyOf(item: Item): number {
-  const { state, cause, fate } = item;
+  const { state, problem, fate } = item;
   const severity = state === 'sleeping' || state === 'external' ? 1 : severityOf(stateOf(item).tone);
-  return 3 * severity + Number(cause !== undefined) + Number(fate === 'manual');
+  return 3 * severity + Number(problem !== undefined) + Number(fate === 'manual');
 }
 
 function updateOf(subject: AppSubject): Span {
@@ -170,7 +170,7 @@ function updateOf(subject: AppSubject): Span {
 }
 
 /** The most urgent thing to say about the app. */
-function reasonOf({ subject, cause }: Item): string {
+function reasonOf({ subject, problem }: Item): string {
   const hold = holdOf(subject);
   if (hold !== undefined) return hold.text;
   const survival = survivalOf(subject);
@@ -178,9 +178,11 @@ function reasonOf({ subject, cause }: Item): string {
   const outlook =
     survival === undefined || obstacle === undefined ? '' : `${survival.verdict.text}: ${obstacle}`;
   // The lost machine is named above the table, so this says what its loss means for the app.
-  if (cause?.ref.kind === 'Node' && outlook !== '') return outlook;
-  const [own] = causesOfApp(subject, cause === undefined ? [] : [cause]);
-  const why = own && [own, ...own.effects].find((one) => one.why !== '')?.why;
+  if (problem?.cause?.ref.kind === 'Node' && outlook !== '') return outlook;
+  const [own] = problemsOfApp(subject, problem === undefined ? [] : [problem]);
+  const why = own?.cause
+    ? [own.cause, ...own.cause.effects].find((one) => one.why !== '')?.why
+    : own?.summary;
   if (why !== undefined) return volumeNamesIn(subject.world).inText(why);
   const { result, available } = updateFactsOf(subject);
   if (result !== undefined) return `${result.headline.text}: ${result.text}`;

@@ -1,6 +1,7 @@
 // The form that sets the shared address.
 
 import type { VNode } from 'preact';
+import { addressName } from '../../../src/model/network/shared-address.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
 import { printable } from '../../../src/views/text.ts';
 import { store } from '../../live/store.ts';
@@ -12,7 +13,7 @@ import { Input } from './input.tsx';
 
 export function AddressForm(): VNode {
   const { nodes, objects } = store.world;
-  const [before] = objects.Address.values();
+  const before = objects.Address.get(addressName);
   const used = printable(namesText([...nodes.values()].map(({ status }) => status.address)));
   const submit = async (field: Field): Promise<void> => {
     const { spec } = await client.setAddress({ ...before?.spec, address: field('address').trim() });

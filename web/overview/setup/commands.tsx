@@ -1,18 +1,31 @@
-// Opens the forms that set up a cluster, from the checklist and from the lists of their kinds.
+// Opens the forms that set up a cluster, from the checklist, from problems, and from the pages of their kinds.
 
-import type { FunctionComponent } from 'preact';
+import type { VNode } from 'preact';
+import type { SetupForm } from '../../../src/views/setup-steps.ts';
 import type { Command } from '../../actions/commands.ts';
+import { may } from '../../session/session.ts';
 import { lazy } from '../../ui/lazy.tsx';
 import { openDialog } from '../../ui/modal.tsx';
+import { ChannelForm, TargetForm } from './edit.tsx';
 
-function opening(label: string, load: () => Promise<FunctionComponent>): Command {
-  const Content = lazy(load);
-  return { label, role: 'admin', run: () => openDialog(label, () => <Content />) };
-}
+const AddressForm = lazy(async () => (await import('./address.tsx')).AddressForm);
+const VolumesForm = lazy(async () => (await import('./volumes.tsx')).VolumesForm);
+const SheetForm = lazy(async () => (await import('./sheet.tsx')).SheetForm);
 
-export const setupCommands = {
-  address: opening('Set the address', async () => (await import('./address.tsx')).AddressForm),
-  target: opening('Add a backup target', async () => (await import('./target.tsx')).TargetForm),
-  volumes: opening('Schedule backups', async () => (await import('./volumes.tsx')).VolumesForm),
-  channel: opening('Add a channel', async () => (await import('./channel.tsx')).ChannelForm),
+const opening = (label: string, content: () => VNode): Command => ({
+  label,
+  role: 'admin',
+  run: () => openDialog(label, content),
+});
+
+export const setupCommands: Readonly<Record<SetupForm, Command>> = {
+  address: opening('Set the address', () => <AddressForm />),
+  target: opening('Add a backup target', () => <TargetForm />),
+  volumes: opening('Schedule backups', () => <VolumesForm />),
+  sheet: opening('Get the recovery sheet', () => <SheetForm />),
+  channel: opening('Add a channel', () => <ChannelForm />),
 };
+
+/** Empty if the user may not use the form. */
+export const setupCommandsFor = (form: SetupForm): readonly Command[] =>
+  may('admin') ? [setupCommands[form]] : [];

@@ -1,40 +1,46 @@
 // Saves a channel or a backup target and its secrets in one write, so a failure leaves no secret behind.
+// No secret is replaced: an old one may be the key to backups, or have other users.
 
-import { isOrionError } from '../../../src/lib/errors.ts';
-import { namePattern, nameRule } from '../../../src/model/names.ts';
+import { fieldError } from '../../../src/importing/form/fields.ts';
+import { freeName, namePattern, nameRule } from '../../../src/model/names.ts';
 import { setupOwner } from '../../../src/model/volumes/target-logins.ts';
 import { store } from '../../live/store.ts';
 import { client } from '../../session/session.ts';
 
 const sections = { Channel: 'channels', BackupTarget: 'backupTargets' } as const;
 
+type Kind = keyof typeof sections;
+
+/** Stores a value as a new secret, and returns the name of that. */
+export type AddSecret = (suffix: string, value: string) => string;
+
 /** Leaves space for the suffixes of its secrets. */
 export const nameCharsMax = 40;
 
-const manifestText = (name: string, spec: object): string =>
-  JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec });
+export function assertFree(kind: Kind, name: string): void {
+  if (!namePattern.test(name)) throw fieldError('Name', nameRule);
+  if (store.world.objects[kind].has(name)) throw fieldError('Name', 'exists already, so choose another one');
+}
 
-/** As `save`, for a name that must be free. */
-export const create: typeof save = async (kind, entry, secrets) => {
-  if (!namePattern.test(entry.name)) throw new Error(`Name: ${nameRule}.`);
-  if (store.world.objects[kind].has(entry.name))
-    throw new Error(`"${entry.name}" already exists: choose another name.`);
-  await save(kind, entry, secrets);
-};
-
-/** `secrets`: values by name. */
+/** An object that exists stays with its manifest. */
 export async function save(
-  kind: keyof typeof sections,
-  entry: { readonly name: string } & Readonly<Record<string, unknown>>,
-  secrets: Readonly<Record<string, string>>,
+  kind: Kind,
+  name: string,
+  specOf: (addSecret: AddSecret) => object,
 ): Promise<void> {
-  const values = Object.entries(secrets).map(([name, data]) => ({ kind: 'secret' as const, name, data }));
-  try {
-    await client.deploy({ manifests: manifestText(setupOwner, { [sections[kind]]: [entry] }), values });
-  } catch (error) {
-    if (!isOrionError(error) || error.issues.length === 0) throw error;
-    // The user never sees the manifest, so a path in it would not help.
-    const problems = error.issues.map(({ path, message }) => `${path.split('.').at(-1)}: ${message}`);
-    throw new Error(problems.join('; '), { cause: error });
-  }
+  const { objects } = store.world;
+  const taken = [...objects.Secret.keys()];
+  const values: { readonly kind: 'secret'; readonly name: string; readonly data: string }[] = [];
+  const spec = specOf((suffix, data) => {
+    const secret = freeName(`${name.slice(0, nameCharsMax)}-${suffix}`, taken);
+    values.push({ kind: 'secret', name: secret, data });
+    return secret;
+  });
+  const manifest = {
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: objects[kind].get(name)?.metadata.owner ?? setupOwner },
+    spec: { [sections[kind]]: [{ name, ...spec }] },
+  };
+  await client.deploy({ manifests: JSON.stringify(manifest), values });
 }

@@ -7,7 +7,7 @@ import type { Node } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
 import { isTakenOver, returnHint } from '../../../model/taken-over.ts';
-import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
+import { sheetCommand } from '../../../model/volumes/targets.ts';
 import type { ClusterView, List } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { alertNameOf, currentIncidents, isNews, peerAlertText } from '../../../views/explain/alert-text.ts';

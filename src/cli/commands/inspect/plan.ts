@@ -19,7 +19,7 @@ export class PlanCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Simulate the loss of a node, and change nothing.',
     details:
-      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait, and for each app, whether it survives. Also checks the quorum and the shared address. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost, or a node would be short of memory. Exits with status 1 for `no`, and if a replica would fit on no node.',
+      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait, and for each app, whether it survives. Also checks the quorum and the shared address. Stopped and deleted apps count only if their data would be lost. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost, or a node would be short of memory. Exits with status 1 for `no`, and if a replica would fit on no node.',
     examples: [['Can pi-2 be switched off?', '$0 plan --lose pi-2']] as [string, string][],
   };
 

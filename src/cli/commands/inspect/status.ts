@@ -2,13 +2,13 @@
 
 import { isOrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
-import { gaveWay, hasQuorum, statusOf } from '../../../views/explain/status.ts';
+import { gaveWay, hasQuorum } from '../../../views/explain/problems.ts';
+import { statusOf } from '../../../views/explain/status.ts';
 import { kindView, shownKinds } from '../../../views/kinds/list.ts';
 import { World } from '../../../views/model/world.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
 import { readWorld } from '../../connection/read-world.ts';
 import { exitFailed } from '../../exit.ts';
-import { askSheetProblem } from '../../install/sheet/check.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { renderStatus } from '../../output/status.ts';
 import { withUnfinished } from './unfinished.ts';
@@ -24,7 +24,7 @@ export class StatusCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Show whether all is well, or else each cause with its command.',
     details:
-      'Exits with status 1 if something needs you, such as data without a backup target. A start or an update in progress does not. The output fits one screen, with the most important cause first; `-o wide` has everything. Without a leader, it shows the last that one peer knows. Checking the recovery sheet needs the role developer.',
+      'Exits with status 1 if something needs you, such as data without a backup target. A start or an update in progress does not. The output fits one screen, with the most important cause first; `-o wide` has everything. Without a leader, it shows the last that one peer knows.',
     examples: [
       ['Is all well?', '$0 status'],
       ['For a script', '$0 status -o json'],
@@ -34,13 +34,10 @@ export class StatusCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const client = this.client();
     const cluster = await clusterStatus(client);
-    // The state of a peer that has given way is from before the takeover.
-    const isReplaced = gaveWay(cluster) !== undefined;
-    const world = isReplaced ? new World() : await this.#readWorld(hasQuorum(cluster));
-    if (!isReplaced) world.cluster = cluster;
-    const sheet = isReplaced ? undefined : await askSheetProblem(client);
+    const world = gaveWay(cluster) ? new World() : await this.#readWorld(hasQuorum(cluster));
+    world.cluster = cluster;
     const isInsecure = hasQuorum(cluster) && (await client.security()).mode !== 'locked';
-    const ofCluster = statusOf({ cluster, world, sheet, isInsecure, wallMs: Date.now() });
+    const ofCluster = statusOf(cluster, { world, isInsecure, wallMs: Date.now() });
     const status = await withUnfinished(ofCluster, [...world.services.values()], this.context.env);
     await this.show(status, {
       table: renderStatus,

@@ -1,5 +1,5 @@
-// Adds the apps that a killed `orion adopt` or `orion eject` has left stopped to the status. The cluster knows nothing of an adoption
-// before its app exists, so that comes from this user's journal.
+// Adds to the status what only this machine knows: which `orion eject` still runs, and which apps a killed `orion adopt` has left
+// stopped. The cluster knows nothing of an adoption before its app exists, so that comes from this user's journal.
 
 import { appNamesOf } from '../../../model/apps.ts';
 import type { Service } from '../../../model/objects.ts';
@@ -15,36 +15,22 @@ export async function withUnfinished(
   services: readonly Service[],
   env: Environment,
 ): Promise<Status> {
-  const ejections = appNamesOf(services.filter(isEjecting));
+  const ejecting = appNamesOf(services.filter(isEjecting)).filter((app) => isLocked(ejectionLock(app)));
+  const ofCluster = status.problems.filter(({ object }) => !ejecting.some((app) => object === `app/${app}`));
   const adoptions = [...new Journal(env).read(), ...new Journal(env, 'replacing').read()];
   const isAdopting = adoptions.length > 0 && isLocked(adoptionLock);
-  const running = [
-    ...ejections.filter((app) => isLocked(ejectionLock(app))),
-    ...(isAdopting ? adoptions.map(([app]) => app) : []),
-  ];
-  const problems = ejections.filter((app) => !running.includes(app)).map(ofEjection);
+  const running = [...ejecting, ...(isAdopting ? adoptions.map(([app]) => app) : [])];
+  const own: StatusProblem[] = [];
   if (adoptions.length > 0 && !isAdopting) {
     const { unfinishedAdoptions } = await import('../adopt/unfinished.ts');
-    problems.push(...(await unfinishedAdoptions(adoptions, appNamesOf(services), env)));
+    own.push(...(await unfinishedAdoptions(adoptions, appNamesOf(services), env)));
   }
+  // A lost quorum stays first, since these commands need a leader.
+  const problems = status.leader === null ? [...ofCluster, ...own] : [...own, ...ofCluster];
   return {
     ...status,
-    ok: status.ok && problems.length === 0,
-    // A lost quorum stays first, since these commands need a leader.
-    problems: status.leader === null ? [...status.problems, ...problems] : [...problems, ...status.problems],
+    ok: problems.length === 0,
+    problems,
     inProgress: [...new Set([...status.inProgress, ...running])].sort(),
   };
 }
-
-const ofEjection = (app: string): StatusProblem => ({
-  object: `app/${app}`,
-  severity: 'critical',
-  summary: `The app ${app} is stopped for an ejection that has not finished`,
-  detail:
-    'Unless that still runs on another machine, its command was killed, and its directory is incomplete.',
-  apps: [app],
-  steps: [
-    { command: `orion start app/${app}`, note: 'runs it in orion again' },
-    { command: `orion eject app/${app} DIR`, note: 'with a new directory' },
-  ],
-});

@@ -9,7 +9,7 @@ import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { randomSecret } from '../../../lib/random-secret.ts';
-import { namePattern, nameRule } from '../../../model/names.ts';
+import { freeName, namePattern, nameRule } from '../../../model/names.ts';
 import type { BackupTarget } from '../../../model/objects.ts';
 import { setupOwner } from '../../../model/volumes/target-logins.ts';
 import { defaultTargetOf } from '../../../model/volumes/targets.ts';
@@ -155,8 +155,7 @@ export class TargetAddCommand extends OutputCommand {
     const { name } = this;
     const made: Made[] = [];
     const create = async (usual: string, value: string): Promise<string> => {
-      let secret = usual;
-      for (let number = 2; given.taken.includes(secret); number += 1) secret = `${usual}-${number}`;
+      const secret = freeName(usual, given.taken);
       await client.putSecret(secret, value, { ifNoneMatch: true });
       made.push({ collection: 'secrets', name: secret });
       return secret;

@@ -3,6 +3,7 @@
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { saveBackupFile } from '../../../platform/fs/backup-file.ts';
 import { parseRecoveryKey } from '../../../platform/pki/recovery-key.ts';
+import type { Sheet } from '../../../platform/recovery-sheet/sheet.ts';
 import {
   downloadBackup,
   lineOf,
@@ -12,7 +13,6 @@ import {
   type Target,
 } from '../state-repository.ts';
 import type { Dialogue } from './preparation.ts';
-import type { Sheet } from './sheet.ts';
 
 interface Fetch {
   readonly recoveryKey: string;

@@ -8,9 +8,9 @@ import type { BackupTarget, Node } from '../../../model/objects.ts';
 import { type LabelTerm, parseLabelSelector } from '../../../model/scheduling/label-selector.ts';
 import { isWitness } from '../../../model/scheduling/witness.ts';
 import { attachments, isNeighbour } from '../../../platform/discovery/machine-addresses.ts';
+import type { SheetTarget } from '../../../platform/recovery-sheet/sheet.ts';
 import { restoredReason } from '../../../protocol/recovery.ts';
 import { isTargetAt, type Target } from '../state-repository.ts';
-import type { SheetTarget } from './sheet.ts';
 
 export interface Heir {
   readonly client: OrionClient;

@@ -7,12 +7,12 @@ import { addressOfUrl, formatAddress } from '../../../lib/address.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { defaultPorts } from '../../../model/network/default-ports.ts';
 import { nodeHttp } from '../../../platform/net/node-http.ts';
+import { assertKeyOf, type Sheet } from '../../../platform/recovery-sheet/sheet.ts';
 import type { CheckedBackup } from '../../../protocol/recovery.ts';
 import { agrees } from '../../confirm.ts';
 import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import type { System } from '../system.ts';
-import { assertKeyOf, type Sheet } from './sheet.ts';
 
 export interface Dialogue {
   readonly context: Context;

@@ -12,12 +12,12 @@ import { isOfThisSide } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import { readOr } from '../../../platform/process/proc-files.ts';
+import type { Sheet } from '../../../platform/recovery-sheet/sheet.ts';
 import { recoverVolumes, type VolumeOutcome } from '../../commands/volumes/lost-volumes.ts';
 import { restoredFile } from '../machine.ts';
 import { type Site, untilAvailable } from '../set-up.ts';
 import { type Heir, reachTargets, replaceLostNodes } from './inheriting.ts';
 import { readRows, type Row } from './outcome.ts';
-import type { Sheet } from './sheet.ts';
 
 /** How long the table waits for apps, which may have to fetch their images. */
 const startMs = 180_000;

@@ -1,14 +1,12 @@
 // `orion cluster recovery-sheet`: prints what `orion cluster init --restore` needs after the loss of all machines.
 
 import { Option } from 'clipanion';
-import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
 import type { OrionClient } from '../../../client/index.ts';
-import { version } from '../../../model/version.ts';
+import type { Holdings } from '../../../platform/recovery-sheet/gaps.ts';
+import { printSheet } from '../../../platform/recovery-sheet/print.ts';
 import { textOfFile } from '../../../project/input-text.ts';
 import { timeText } from '../../../views/time.ts';
 import { ClientCommand } from '../../orion-command.ts';
-import { gapsOf, type Holdings } from './gaps.ts';
-import { assertKeyOf, clusterIdChars, keyIdOf, type Sheet, writeSheet } from './sheet.ts';
 
 export class RecoverySheetCommand extends ClientCommand {
   static override paths = [['cluster', 'recovery-sheet']];
@@ -27,24 +25,15 @@ export class RecoverySheetCommand extends ClientCommand {
     const client = this.client();
     const recoveryKey = this.key && textOfFile(this.key).trim().replaceAll(/\s+/g, ' ');
     const [{ peers }, holdings] = await Promise.all([client.cluster(), holdingsOf(client)]);
-    const content = await client.recoverySheet();
-    const sheet: Sheet = {
-      recoveryKey,
-      clusterId: content.clusterId.slice(0, clusterIdChars),
-      keyId: keyIdOf(content.stateRepository),
-      peers: peers.map(({ api }) => api.replace(/^http:/, 'https:')),
-      targets: content.targets.map(({ name, repository, password, credentials = '' }) => ({
-        name,
-        repository,
-        password: password.replace(/\r?\n$/, ''),
-        credentials: parseCredentials(`credentials of ${name}`, credentials),
-      })),
-    };
-    if (recoveryKey !== undefined) assertKeyOf(sheet, recoveryKey);
-    const gaps = gapsOf(holdings);
     const day = timeText(Date.now()).slice(0, 10);
-    this.print(writeSheet(sheet, { cluster: content.cluster, version, day, gaps }));
-    for (const gap of gaps) this.say(`warning: ${gap}`);
+    const { text, warnings } = printSheet(await client.recoverySheet(), {
+      holdings,
+      peers,
+      day,
+      recoveryKey,
+    });
+    this.print(text);
+    for (const warning of warnings) this.say(`warning: ${warning}`);
     const fill = recoveryKey === undefined ? ', write the recovery key on it' : '';
     this.say(`This sheet opens all backups. Print it${fill}, and keep it away from the machines.`);
   }

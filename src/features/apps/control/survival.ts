@@ -12,6 +12,7 @@ import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { isolationOfReplica } from '../../../model/services/leases.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { homeOfMembers } from '../../../model/volumes/home.ts';
+import { isStoppedMember } from '../../../model/volumes/idle.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
@@ -112,7 +113,10 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
   });
 }
 
-/** The apps that have something on `node`, that others would preempt, that lose their proxy or address, or that stop without a quorum. */
+/**
+ * The apps that have something on `node`, that others would preempt, that lose their proxy or address, or that stop without a quorum.
+ * Stopped apps do not count.
+ */
 export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void, readonly PlannedApp[]> {
   const survey = yield* surveyOf(facts);
   const outcomes = yield* outcomesWithout(node, survey, facts);
@@ -120,7 +124,9 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
   const stops = ({ replicas }: Unit): boolean =>
     quorum.length > 0 &&
     replicas.some((one) => isRunning(one) && isolationOfReplica(one).onIsolation === 'stop');
+  const rows = { services: facts.view.services, jobs: facts.view.table('job') };
   return survey.apps
+    .filter(({ members }) => !members.every(({ metadata }) => isStoppedMember(metadata.name, rows)))
     .filter(
       (app) =>
         app.units.some((unit) => outcomes.has(unit) || stops(unit)) ||

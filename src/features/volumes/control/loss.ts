@@ -3,6 +3,7 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isIdle } from '../../../model/volumes/idle.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
 import { failsOverByItself, isCache } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
@@ -48,7 +49,17 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
     }
     for (const { metadata } of group.users) failovers.set(metadata.name, choice.candidate.to);
   }
-  return { volumes, failovers };
+  return { volumes: volumes.flatMap((one) => ifIdle(one, facts) ?? one), failovers };
+}
+
+/** No app waits for an idle volume. Its data still counts, unless it is a cache. */
+function ifIdle(planned: PlannedVolume, { view }: VolumeFacts): PlannedVolume | [] | undefined {
+  const volume = view.table('volume').get(planned.name);
+  if (volume === undefined || !isIdle(volume, { services: view.services, jobs: view.table('job') }))
+    return undefined;
+  if (isCache(volume)) return [];
+  const text = planned.outcome === 'waits' ? 'is not in use, and has a copy on another node' : planned.text;
+  return { ...planned, isIdle: true, text };
 }
 
 function failoverText(volume: Volume, candidate: Candidate, isLossless: boolean, facts: VolumeFacts): string {

@@ -1,8 +1,12 @@
 // Reads of volumes and repositories include what only the leader's memory has, so followers forward them.
+// Any peer adds to a backup target whether the recovery sheet is current, which takes secrets that not every role may list.
 
 import type { FastifyRequest } from 'fastify';
 import { type TableName, tableOf } from '../../../model/kinds.ts';
+import type { BackupTarget } from '../../../model/objects.ts';
+import { sheetProblem } from '../../../model/volumes/recovery-sheet.ts';
 import type { ObjectRow } from '../../state/row.ts';
+import type { View } from '../../state/view.ts';
 import type { ApiContext } from '../context.ts';
 import { forwardedHeader } from '../pass-on.ts';
 
@@ -18,8 +22,18 @@ export function needsLeader(
   return mayForward && isFollower && viewOf(request.raw).table(table).size > 0;
 }
 
-/** `row` itself, unless it is the current row of a volume or repository on the leader. */
-export function withLive(
+/** `row` itself, unless it is a current row with a live status. */
+export function withLive(context: ApiContext, request: FastifyRequest, row: ObjectRow): ObjectRow {
+  const live =
+    row.kind === 'BackupTarget'
+      ? withSheetProblem(row, context.unredactedView)
+      : withReports(context, request, row);
+  // The ETag is the version of the row, which does not change with the live status.
+  if (live !== row) delete request.headers['if-none-match'];
+  return live;
+}
+
+function withReports(
   { controlPlane, viewOf, ports }: ApiContext,
   request: FastifyRequest,
   row: ObjectRow,
@@ -28,11 +42,18 @@ export function withLive(
   const view = viewOf(request.raw);
   const { name } = row.metadata;
   if (row !== view.table(tableOf(row)).get(name) || controlPlane.controlTerm() === undefined) return row;
-  const live =
-    row.kind === 'Volume'
-      ? ports.addVolumeReports(row, view)
-      : { ...row, status: { ...row.status, poll: ports.lastPoll(name) } };
-  // The ETag is the version of the row, which does not change with the live status.
-  if (live !== row) delete request.headers['if-none-match'];
-  return live;
+  return row.kind === 'Volume'
+    ? ports.addVolumeReports(row, view)
+    : { ...row, status: { ...row.status, poll: ports.lastPoll(name) } };
+}
+
+function withSheetProblem(target: BackupTarget, view: View): BackupTarget {
+  const targets = [...view.table('backupTarget').values()];
+  if (!targets.includes(target)) return target;
+  const problem = sheetProblem({
+    clusterId: view.clusterId,
+    targets,
+    secrets: view.table('secret').values(),
+  });
+  return problem === undefined ? target : { ...target, status: { ...target.status, sheetProblem: problem } };
 }

@@ -16,18 +16,18 @@ import { needsLeader, withLive } from './live-status.ts';
 /** Every kind has `GET /api/COLLECTION` and `GET /api/COLLECTION/{name}`. */
 export const readRoutes: readonly Handler[] = readSpecs.flatMap(({ kind, list: listRoute, one }) => {
   const { plural: collection, table } = kinds[kind];
-  const isLive = table === 'volume' || table === 'repository';
+  const hasReports = table === 'volume' || table === 'repository';
   return [
     handle(listRoute, async ({ context, request, reply, readView, readQuery, forward }) => {
       const query = readQuery();
       const list = listRequestOf(collection, query);
       await readView();
       const view = context.unredactedView; // `sendList` redacts in steps: a long list would block the peer.
-      if (isLive && needsLeader(context, request, table)) return forward();
+      if (hasReports && needsLeader(context, request, table)) return forward();
       const index = list.at ?? view.appliedIndex;
       assertKnown(view, index, query.consistency !== undefined);
       const rows = index === view.appliedIndex ? view.table(table).values() : view.valuesAt(table, index);
-      const shown = isLive ? [...rows].map((row) => withLive(context, request, row)) : [...rows];
+      const shown = Array.from(rows, (row) => withLive(context, request, row));
       return sendList(reply, list, { rows: shown, index, turns: context.turns });
     }),
 
@@ -35,7 +35,7 @@ export const readRoutes: readonly Handler[] = readSpecs.flatMap(({ kind, list: l
       const query = readQuery();
       const at = versionOf(query.at);
       const view = await readView();
-      if (isLive && needsLeader(context, request, table)) return forward();
+      if (hasReports && needsLeader(context, request, table)) return forward();
       if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
       const object = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
       if (object === undefined) throw absent(collection, name);

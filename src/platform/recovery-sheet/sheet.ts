@@ -1,12 +1,12 @@
 // Writes a recovery sheet, and reads one back.
 
 import { readFileSync, statSync } from 'node:fs';
-import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
-import { MiB } from '../../../lib/limits.ts';
-import { tryDecodeText } from '../../../lib/text-encoding.ts';
-import { parseRecoveryKey } from '../../../platform/pki/recovery-key.ts';
-import { stateRepository } from '../../../platform/pki/sealed-backup.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { MiB } from '../../lib/limits.ts';
+import { tryDecodeText } from '../../lib/text-encoding.ts';
+import { parseCredentials } from '../../model/volumes/target-credentials.ts';
+import { parseRecoveryKey } from '../pki/recovery-key.ts';
+import { stateRepository } from '../pki/sealed-backup.ts';
 import { checkedLine, type Field, fieldLine, lineError, readFields } from './fields.ts';
 
 export interface SheetTarget {

@@ -1,13 +1,13 @@
 // What a recovery from the sheet would not bring back. Pure.
 
-import { isLoopback } from '../../../lib/address.ts';
-import { type AppMember, appNameOf } from '../../../model/apps.ts';
-import type { Backup, BackupTarget, Node, Volume } from '../../../model/objects.ts';
-import { unkeptDataOf } from '../../../model/services/written-data.ts';
-import { storedCopies } from '../../../model/state-backups.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
-import { isPath, targetProblem } from '../../../model/volumes/targets.ts';
-import { restorableBackupOf } from '../../../model/volumes/unsaved-data.ts';
+import { isLoopback } from '../../lib/address.ts';
+import { type AppMember, appNameOf } from '../../model/apps.ts';
+import type { Backup, BackupTarget, Node, Volume } from '../../model/objects.ts';
+import { unkeptDataOf } from '../../model/services/written-data.ts';
+import { storedCopies } from '../../model/state-backups.ts';
+import { isCache } from '../../model/volumes/policy.ts';
+import { isPath, targetProblem } from '../../model/volumes/targets.ts';
+import { restorableBackupOf } from '../../model/volumes/unsaved-data.ts';
 
 export interface Holdings {
   readonly targets: readonly BackupTarget[];

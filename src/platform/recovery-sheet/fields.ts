@@ -5,8 +5,8 @@
 //     typed on any keyboard. It ends at its check, an empty line or the next label.
 // F3. A value without a check is taken as it is. That is how a user fills a blank, or changes a value.
 
-import { OrionError } from '../../../lib/errors.ts';
-import { createSha256 } from '../../../lib/hash.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { createSha256 } from '../../lib/hash.ts';
 
 const labels = ['Recovery key', 'Cluster', 'Peer', 'Target', 'Repository', 'Password', 'Credential'] as const;
 
