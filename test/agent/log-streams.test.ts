@@ -221,6 +221,8 @@ test('a reader gets only the lines that it asks for: by time, text, expression a
   expect(await ask(4, { since, grep: 'GET' })).toEqual(['5000 GET /x', '5001 GET /x']);
   expect(await ask(5, { since, level: 'warn' }, 2)).toEqual(['{"severity":"ERROR"}', 'Error: a stack']);
   expect(await ask(6, { until: since - 1 }, 1)).toEqual(['1999 GET /x']);
+  appendFileSync(path, 'disk \x1b[31mfull\n');
+  expect(await ask(7, { grep: 'disk full' })).toEqual(['disk \x1b[31mfull']);
 });
 
 test('a reader that follows hears when it has what there was, and then gets what it asks for', async () => {

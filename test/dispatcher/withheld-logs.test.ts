@@ -63,3 +63,9 @@ test('the log of an app withholds the same replicas', async () => {
     notes: [expect.stringMatching(/old.*withheld/)],
   });
 });
+
+test('the earlier runs of an app are asked for by service, and withheld alike', async () => {
+  expect(await read({ service: 'app/hello', previous: true })).toMatchObject({
+    sent: [{ type: 'logs.previous', service: 'hello', withoutSecrets: true }],
+  });
+});

@@ -30,7 +30,7 @@ test('open by service, or by replica; closed when left, and late lines change no
     service: 'api',
     replica: undefined,
     follow: true,
-    tail: 500,
+    tail: 10_000,
   });
   expect(driver.press('escape')).toContainEqual({ kind: 'logs.close', stream: 1 });
   expect(driver.press('2', 'down', 'l')).toContainEqual({
@@ -39,7 +39,7 @@ test('open by service, or by replica; closed when left, and late lines change no
     service: 'api',
     replica: 1,
     follow: true,
-    tail: 500,
+    tail: 10_000,
   });
   driver.take({ kind: 'log.lines', stream: 1, lines: [line(0, 'too late 1')] });
   expect(driver.text()).not.toContain('too late');
@@ -149,4 +149,11 @@ test('a stream that fails says why', () => {
   const driver = withLogs(...numbered(0, 3));
   driver.take({ kind: 'log.end', stream: 1, error: 'no peer answers' });
   expect(driver.row('no peer answers')).toContain('3 lines');
+});
+
+test('a filter finds a line across its colour codes', () => {
+  const driver = withLogs(line(0, 'disk \x1b[31mfull\x1b[0m'), line(0, 'all is well'));
+  driver.type('/disk full');
+  expect(driver.text()).toMatch(/\d disk full/);
+  expect(driver.text()).not.toContain('all is well');
 });

@@ -246,7 +246,7 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     expect((await client.get('services', 'clock')).spec.replicas).toBe(2);
   });
 
-  test('logs are merged, followed and searched, and show markup and escapes as text', async () => {
+  test('logs are merged, followed and searched, and show markup as text and escapes as colours', async () => {
     const page = await open('/services/talk/logs?tail=10000');
     // At least: an election may add a line of orion's own, and other tests add theirs.
     const untilLines = (count: number): Promise<number> =>
@@ -257,7 +257,8 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
       });
     await untilLines(logLines);
     say('<img src=x onerror=alert(1)> \x1b[31mred');
-    await see(page, '<img src=x onerror=alert(1)> \\e[31mred');
+    await see(page, '<img src=x onerror=alert(1)> red');
+    await see(page.locator('.log-line .bad'), /^red$/);
     expect(await page.locator('.log-line').count()).toBeLessThan(100);
 
     // Both keys have their effect at once: no animation can get lost.
@@ -278,7 +279,7 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     await see(page, '"late"');
 
     await page.getByLabel('Search logs').fill('ORDERS/77 ');
-    await see(page, new RegExp(`^${replicas} of .* lines$`));
+    await see(page, new RegExp(`^${replicas} matching lines$`));
     expect(new Set(await page.locator('.log-replica').allTextContents()).size).toBe(replicas);
     await checkScreen(page, 'logs');
   });

@@ -1,6 +1,7 @@
 // The state of the terminal UI, and the transitions that several input modes share.
 
 import { unreachable } from '../../src/lib/assert.ts';
+import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role, roles } from '../../src/model/security/roles.ts';
 import { loggedAppOf, logSubjectOf } from '../../src/protocol/agent/logs.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
@@ -35,10 +36,6 @@ export interface ModelOptions {
   readonly memory: Memory;
 }
 
-/** The initial log lines of each replica. */
-const tail = 500;
-/** The API's maximum, for logs from before the last restart. */
-const tailPrevious = 10_000;
 /** How long a message replaces the hints. */
 const flashMs = 6_000;
 
@@ -218,14 +215,13 @@ export class State {
     const app = loggedAppOf(service);
     const subject: Ref = app === undefined ? logSubjectOf(service) : { kind: 'App', name: app };
     for (const place of this.places.push('logs', subject, session)) this.#close(place);
-    const isPrevious = before !== undefined;
     this.effect({
       kind: 'logs.open',
       stream,
       service,
       replica,
-      follow: !isPrevious,
-      tail: isPrevious ? tailPrevious : tail,
+      follow: before === undefined,
+      tail: limits.logTailLinesMax, // A search finds only lines that were loaded.
     });
   }
 

@@ -1,6 +1,8 @@
-// The lines of a log view: the newest ones within a bound, and those of them that match the search.
+// The lines of a log view: the newest ones within a bound, and those of them that match the search and the chosen service.
 
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
+import { withoutEscapes } from '../../src/views/text.ts';
+import { type Part, partsOf } from './colours.ts';
 
 interface Bounds {
   readonly lines: number;
@@ -12,6 +14,7 @@ export class LogBuffer {
   readonly #all: LogLine[] = [];
   #shown: LogLine[] = [];
   #pattern: RegExp | undefined;
+  #source = '';
   #characters = 0;
   #dropped = 0;
 
@@ -39,20 +42,21 @@ export class LogBuffer {
     while (this.#all.length > this.#bounds.lines || this.#characters > this.#bounds.characters) this.#trim();
   }
 
-  /** Shows only lines with `text`, in any case. */
-  search(text: string): void {
+  /** Shows only lines with `text`, in any case and any colour. In the log of an app, `source` may name one member. */
+  search(text: string, source = ''): void {
+    this.#source = source;
     const literal = text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
-    this.#pattern = text === '' ? undefined : new RegExp(`(${literal})`, 'i');
+    this.#pattern = text === '' ? undefined : new RegExp(literal, 'gi');
     this.#shown = this.#all.filter((line) => this.#matches(line));
   }
 
-  /** `text` in parts; every second one matches the search. */
-  split(text: string): readonly string[] {
-    return this.#pattern === undefined ? [text] : text.split(this.#pattern);
+  split(text: string): readonly Part[] {
+    return partsOf(text, this.#pattern);
   }
 
-  #matches({ line }: LogLine): boolean {
-    return this.#pattern?.test(line) ?? true;
+  #matches({ source, line }: LogLine): boolean {
+    if (this.#source !== '' && source !== this.#source) return false;
+    return this.#pattern === undefined || withoutEscapes(line).search(this.#pattern) >= 0;
   }
 
   /** Drops a tenth at once, since each removal moves the whole array. */

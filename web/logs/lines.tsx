@@ -7,9 +7,10 @@ import { fnv1a } from '../../src/lib/fnv.ts';
 import { isRestartMark, isErrorLine } from '../../src/model/services/output.ts';
 import { levelOf, type LogLevel } from '../../src/protocol/agent/log-level.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
-import { printable } from '../../src/views/text.ts';
+import { printable, withoutEscapes } from '../../src/views/text.ts';
 import { clockText, timeText } from '../../src/views/time.ts';
 import type { LogBuffer } from './buffer.ts';
+import type { Part } from './colours.ts';
 
 const rowPx = 20;
 const spareRows = 15;
@@ -17,7 +18,7 @@ const pageRows = 300;
 const replicaTones = ['accent', 'good', 'warn', 'dim'];
 const levelTones: Partial<Record<LogLevel, string>> = { warn: 'warn', error: 'bad', fatal: 'bad' };
 
-/** Escape sequences stay readable, and have no effect. */
+/** An escape sequence that is left stays readable, and has no effect. */
 export const asText = (line: string): string =>
   printable(line.replaceAll('\x1b', '\\e').replaceAll('\t', '    '));
 
@@ -147,9 +148,15 @@ function Line({ line, buffer }: { readonly line: LogLine; readonly buffer: LogBu
   return useMemo(() => rowOf(line, buffer), [line, buffer.shown]); // A new search replaces `shown`.
 }
 
+function partOf({ text, style, isMatch }: Part): VNode | string {
+  if (isMatch) return <mark>{asText(text)}</mark>;
+  return style === '' ? asText(text) : <span class={style}>{asText(text)}</span>;
+}
+
 function rowOf(line: LogLine, buffer: LogBuffer): VNode {
   const { source, index, time, skipped, missing } = line;
-  const level = levelOf(line.line) ?? (isErrorLine(line.line) ? 'error' : 'info');
+  const plain = withoutEscapes(line.line);
+  const level = levelOf(plain) ?? (isErrorLine(plain) ? 'error' : 'info');
   const tone = (skipped ?? missing) === undefined ? levelTones[level] : 'warn';
   return (
     <div class={isRestartMark(line.line) ? 'log-line log-restart' : 'log-line'}>
@@ -161,11 +168,7 @@ function rowOf(line: LogLine, buffer: LogBuffer): VNode {
       >
         {writerOf(line)}
       </span>{' '}
-      <span class={tone}>
-        {buffer
-          .split(line.line)
-          .map((part, at) => (at % 2 === 0 ? asText(part) : <mark key={at}>{asText(part)}</mark>))}
-      </span>
+      <span class={tone}>{buffer.split(line.line).map(partOf)}</span>
     </div>
   );
 }

@@ -2,26 +2,34 @@
 
 import './logs.css';
 import type { VNode } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { limits } from '../../src/lib/limits.ts';
-import type { LogLine } from '../../src/protocol/agent/logs.ts';
+import { appNameOf, serviceNameOfMember } from '../../src/model/apps.ts';
+import { loggedAppOf, type LogLine } from '../../src/protocol/agent/logs.ts';
+import { withoutEscapes } from '../../src/views/text.ts';
+import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { asText, Lines, writerOf } from './lines.tsx';
 import { useLogStream } from './stream.ts';
 
 const tailDefault = 1_000;
 const tails = [limits.logTailLines, tailDefault, limits.logTailLinesMax];
+/** The pause in typing after which the nodes are asked. */
+const typingMs = 300;
 
 /** `source`: the name of a service, `job/NAME`, `run/NAME` or `app/NAME`. */
 export function Logs({ source }: { readonly source: string }): VNode {
   const [search, setSearch] = useParam('search');
   const [replicaText, setReplica] = useParam('replica');
+  const [member, setMember] = useParam('service');
   const [kind, setKind] = useParam('log');
   const [tailText, setTail] = useParam('tail');
   const [isFollowing, setFollowing] = useState(true);
   const [isWrapped, setWrapped] = useState(() => matchMedia('(width < 48rem)').matches);
   const tail = tails.find((one) => String(one) === tailText) ?? tailDefault;
-  const access = kind === 'access';
+  const members = membersOf(loggedAppOf(source));
+  const isService = !source.includes('/');
+  const access = isService && kind === 'access';
   const replica = replicaText === '' || access ? undefined : Number(replicaText); // requests are logged for the whole service
   const { buffer, problem, isComplete } = useLogStream({
     source,
@@ -29,10 +37,12 @@ export function Logs({ source }: { readonly source: string }): VNode {
     tail,
     previous: kind === 'previous',
     access,
+    search: useSettled(search),
   });
-  useMemo(() => buffer.search(search), [buffer, search]);
-  const { all, shown } = buffer;
+  useMemo(() => buffer.search(search, member), [buffer, search, member]);
+  const { shown } = buffer;
   const noLines = isComplete ? 'This log is empty.' : 'No lines yet. New ones appear here.';
+  const noMatch = isComplete ? 'No line matches the search.' : 'No line matches the search so far.';
 
   return (
     <section class="logs stack" aria-label="Logs">
@@ -50,7 +60,19 @@ export function Logs({ source }: { readonly source: string }): VNode {
             Replica {replica} ×
           </button>
         )}
-        {!source.includes('/') && (
+        {members.length > 1 && (
+          <select
+            aria-label="Service"
+            value={member}
+            onChange={(event) => setMember(event.currentTarget.value)}
+          >
+            <option value="">All services</option>
+            {members.map((one) => (
+              <option key={one}>{one}</option>
+            ))}
+          </select>
+        )}
+        {(isService || members.length > 0) && (
           <select
             aria-label="Kind of log"
             value={kind}
@@ -58,7 +80,7 @@ export function Logs({ source }: { readonly source: string }): VNode {
           >
             <option value="">Output</option>
             <option value="previous">Earlier runs</option>
-            <option value="access">Requests</option>
+            {isService && <option value="access">Requests</option>}
           </select>
         )}
         <select
@@ -86,12 +108,12 @@ export function Logs({ source }: { readonly source: string }): VNode {
         isFollowing={isFollowing}
         isWrapped={isWrapped}
         onFollow={setFollowing}
-        emptyText={all.length === 0 ? noLines : 'No line matches the search.'}
+        emptyText={problem === undefined ? (search === '' ? noLines : noMatch) : ''}
       />
       <div class="row spread small">
         <p class="dim">
-          {search !== '' && `${shown.length.toLocaleString()} of `}
-          {all.length.toLocaleString()} {all.length === 1 ? 'line' : 'lines'}
+          {shown.length.toLocaleString()} {search !== '' && 'matching '}
+          {shown.length === 1 ? 'line' : 'lines'}
           {buffer.dropped > 0 && ', older ones were dropped'}
         </p>
         <div class="row">
@@ -112,8 +134,31 @@ export function Logs({ source }: { readonly source: string }): VNode {
   );
 }
 
+/** The services and jobs of an app, by their names in its log. */
+function membersOf(app: string | undefined): readonly string[] {
+  const { services, objects } = store.world;
+  return app === undefined
+    ? []
+    : [...services.values(), ...objects.Job.values()]
+        .filter((one) => appNameOf(one) === app)
+        .map(serviceNameOfMember)
+        .toSorted();
+}
+
+/** `text`, once the user has stopped typing it. */
+function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), typingMs);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}
+
 function download(source: string, lines: readonly LogLine[]): void {
-  const text = lines.map((one) => `${writerOf(one)} ${one.time} ${asText(one.line)}\n`).join('');
+  const text = lines
+    .map((one) => `${writerOf(one)} ${one.time} ${asText(withoutEscapes(one.line))}\n`)
+    .join('');
   const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
   Object.assign(document.createElement('a'), { href, download: `${source}.log` }).click();
   URL.revokeObjectURL(href);

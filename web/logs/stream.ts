@@ -2,9 +2,10 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import { pause } from '../../src/client/pause.ts';
-import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { SeenLines } from '../../src/protocol/agent/seen-lines.ts';
+import { failureText } from '../../src/views/live/failure-text.ts';
 import { useWhileVisible } from '../live/responses.ts';
 import { client } from '../session/session.ts';
 import { LogBuffer } from './buffer.ts';
@@ -18,6 +19,8 @@ interface LogQuery {
   readonly tail: number;
   readonly previous: boolean;
   readonly access: boolean;
+  /** The nodes send only lines with this text, however far back they are. */
+  readonly search: string;
 }
 
 class LogStream {
@@ -33,7 +36,9 @@ class LogStream {
 
   /** Continues after the last line of an earlier call. */
   async read(signal: AbortSignal, onChange: () => void): Promise<void> {
-    const { source, ...options } = this.#query;
+    const { source, search, ...options } = this.#query;
+    // Between two slashes, it would be an expression. The buffer drops the lines that match only the rest.
+    const grep = search.replace(/^\/+(?=.)/, '');
     while (!signal.aborted && !this.isComplete) {
       const tail = this.#seen.isEmpty ? options.tail : limits.logTailLinesMax;
       this.#seen.resume();
@@ -43,6 +48,7 @@ class LogStream {
         onChange();
         for await (const line of client.logs(source, {
           ...options,
+          ...(grep !== '' && { grep, ignoreCase: true }),
           tail,
           follow: !options.previous,
           signal,
@@ -53,7 +59,7 @@ class LogStream {
         }
         if (!signal.aborted) this.isComplete = true;
       } catch (error) {
-        this.problem = messageOf(error);
+        this.problem = failureText(error, 'page');
         this.isComplete = isOrionError(error, 'NOT_FOUND', 'MALFORMED', 'FORBIDDEN');
       }
       onChange();

@@ -1,5 +1,6 @@
 // Tests log lines against the `grep` and `level` of a selection.
 
+import { stripVTControlCharacters } from 'node:util';
 import { isAtLeast, levelOf } from '../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../protocol/agent/log-selection.ts';
 import { compilePattern } from './line-pattern.ts';
@@ -10,10 +11,15 @@ export function lineTestOf({
   ignoreCase = false,
   level,
 }: LogSelection): ((line: string) => boolean) | undefined {
-  const hasText = grep === undefined ? undefined : textTestOf(grep, ignoreCase);
+  const hasText = grep === undefined ? undefined : acrossColours(textTestOf(grep, ignoreCase));
   if (level === undefined) return hasText;
   return (line) => (hasText?.(line) ?? true) && isAtLeast(levelOf(line) ?? 'fatal', level);
 }
+
+const acrossColours =
+  (test: (line: string) => boolean) =>
+  (line: string): boolean =>
+    test(line) || (line.includes('\x1b') && test(stripVTControlCharacters(line)));
 
 function textTestOf(grep: string, ignoreCase: boolean): (line: string) => boolean {
   const expression = /^\/(.+)\/$/.exec(grep)?.[1];

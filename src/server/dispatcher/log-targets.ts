@@ -25,7 +25,8 @@ export interface LogTarget {
   readonly source?: string;
 }
 
-const sourcesOfApp = (view: View, app: string): readonly string[] =>
+/** Its services, and its jobs as `job/NAME`. */
+export const sourcesOfApp = (view: View, app: string): readonly string[] =>
   [...view.services.values(), ...view.table('job').values()]
     .filter((one) => appNameOf(one) === app)
     .map(serviceNameOfMember);

@@ -13,12 +13,19 @@
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { type LogLine, type LogRequest, type LogSink, withheldNote } from '../../protocol/agent/logs.ts';
+import {
+  loggedAppOf,
+  type LogLine,
+  type LogRequest,
+  type LogSink,
+  logSubjectOf,
+  withheldNote,
+} from '../../protocol/agent/logs.ts';
 import { SeenLines } from '../../protocol/agent/seen-lines.ts';
 import type { View } from '../state/view.ts';
 import { LogMerge } from './log-merge.ts';
 import type { LogStreams, StreamSink } from './log-streams.ts';
-import { mayHaveMoreLogs, type LogTarget, logTargets } from './log-targets.ts';
+import { mayHaveMoreLogs, type LogTarget, logTargets, sourcesOfApp } from './log-targets.ts';
 
 export interface ServiceLogsOptions {
   readonly view: View;
@@ -79,7 +86,7 @@ class Reader {
   readonly #request: LogRequest;
   readonly #sink: LogSink;
   readonly #merge: LogMerge;
-  /** By assignment; for previous logs, by node. */
+  /** By assignment; for previous logs, by node and service. */
   readonly #open = new Map<string, OpenStream>();
   /** The lines already sent, for each assignment whose stream has been open. */
   readonly #seen = new Map<string, SeenLines>();
@@ -199,13 +206,28 @@ class Reader {
   }
 
   #openPrevious(): void {
-    const { service, replica, tail, select } = this.#request;
+    const { view } = this.#options;
+    const { service } = this.#request;
+    const app = loggedAppOf(service);
+    if (app === undefined) return this.#openPreviousOf(service, {});
+    for (const source of sourcesOfApp(view, app))
+      if (logSubjectOf(source).kind === 'Service') this.#openPreviousOf(source, { source });
+    // The earlier runs of a job have logs of their own.
+    for (const target of logTargets(view, service))
+      if (target.run !== undefined && this.#isWanted(target)) this.#openStream(target, true);
+  }
+
+  #openPreviousOf(service: string, marks: Pick<LogLine, 'source'>): void {
+    const { replica, tail, select } = this.#request;
     for (const { metadata } of this.#options.view.nodes.values()) {
-      const streams = this.#options.streamsOf(metadata.name);
+      const node = metadata.name;
+      const streams = this.#options.streamsOf(node);
       if (streams === undefined) continue;
-      const place = { node: metadata.name, index: replica ?? 0 };
-      this.#begin(metadata.name, place, (sink) =>
-        streams.openPrevious({ service, replica, tail, select, ...this.#withholding() }, sink),
+      this.#begin(
+        `${node} ${service}`,
+        { node, index: replica ?? 0 },
+        (sink) => streams.openPrevious({ service, replica, tail, select, ...this.#withholding() }, sink),
+        (lines) => lines.map((line) => Object.assign({}, marks, line)),
       );
     }
   }

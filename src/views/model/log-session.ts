@@ -115,7 +115,7 @@ export function logLines(
 
 /** In the log of an app, a filter also finds the name of a service. */
 const searchedText = ({ source, line }: LogLine): string =>
-  source === undefined ? line : `${source} ${line}`;
+  withoutEscapes(source === undefined ? line : `${source} ${line}`);
 
 const toneOfLevel: Readonly<Record<LogLevel, Tone>> = {
   trace: 'dim',

@@ -217,6 +217,10 @@ export const serviceSpec = {
       'Lines SOURCE/INDEX TIME LINE in time order, or JSON objects with "source". A note replaces each log that the caller may not read.',
     query: [
       flagParameter('follow', 'stream new lines, also of new members'),
+      flagParameter(
+        'previous',
+        'earlier runs and replaced replicas of its services, and the runs of its jobs',
+      ),
       countParameter('tail', 'as for a service', limits.logTailLinesMax),
       ...selectingLines,
     ],
