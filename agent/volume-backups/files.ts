@@ -82,10 +82,15 @@ export class BackupFiles {
 
   /** Writes the size on one line, and then the content. */
   async download(output: Writable): Promise<void> {
-    const { snapshot, path, signal } = this.#request;
     const { type, size } = await this.#find([]);
-    if (type !== 'file') throw notFile(path);
+    if (type !== 'file') throw notFile(this.#request.path);
     output.write(`${size}\n`);
+    await this.dump(output);
+  }
+
+  /** Writes the content of a file, or a directory as a tar file. */
+  async dump(output: Writable): Promise<void> {
+    const { snapshot, signal } = this.#request;
     await this.#repository.restic(['dump', '--quiet', '--no-lock', snapshot, this.#path], { signal, output });
   }
 

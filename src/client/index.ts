@@ -7,7 +7,12 @@ import type { Node } from '../model/objects.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
-import { sendFile, type UploadedFile } from '../platform/tunnels/file-upload.ts';
+import {
+  type Content,
+  sendFile,
+  sendVolumeFile,
+  type UploadedFile,
+} from '../platform/tunnels/file-upload.ts';
 import { type ExportOptions, receiveExport } from '../platform/tunnels/volume-export.ts';
 import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
 import type { Ejection } from '../protocol/api/ejection.ts';
@@ -19,6 +24,7 @@ import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
 import type { WriteOptions } from './options.ts';
 import { appPath, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
+import type { UploadOptions } from './volume.ts';
 
 // The public API.
 export { isOrionError, OrionError } from '../lib/errors.ts';
@@ -104,6 +110,11 @@ export class OrionClient extends Client {
   ): Promise<void> {
     const path = `${objectPath('volumes', name)}/export${queryText({ withExcluded })}`;
     await receiveExport(await this.#open(path), to, options);
+  }
+
+  /** Writes a file into a volume. `content` has `file.bytes` bytes. Throws PRECONDITION_FAILED unless the volume has what `file.replaces` says. */
+  async writeVolumeFile(name: string, file: UploadOptions, content: Content): Promise<void> {
+    await sendVolumeFile(await this.#open(this.volume(name).uploadPath(file)), content);
   }
 
   /** The variables, files and secrets of the containers of an app. It needs the role admin. */

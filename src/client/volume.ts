@@ -5,7 +5,13 @@
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
-import type { PathRestore, PathRestored, VolumeFiles } from '../model/volumes/files-schema.ts';
+import type {
+  PathRestore,
+  PathRestored,
+  Upload,
+  VolumeFiles,
+  VolumeText,
+} from '../model/volumes/files-schema.ts';
 import type {
   HistoryEntry,
   ImportBody,
@@ -51,6 +57,13 @@ interface FileOptions {
   /** The id or time of an entry of the history. Default: the live data. */
   readonly at?: string | undefined;
 }
+
+interface DownloadOptions extends FileOptions {
+  /** `tar` for a directory. The whole volume has an empty `path`. */
+  readonly format?: 'tar' | undefined;
+}
+
+export type UploadOptions = Pick<FileOptions, 'path'> & Upload;
 
 interface RestorePathOptions
   extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'withVersion' | 'keepVersion' | 'onProgress'> {
@@ -163,12 +176,12 @@ export class VolumeClient {
   }
 
   /** The path and query that download a file. The request needs credentials, which a link cannot send: see {@link fileUrl}. */
-  filePath({ path, at }: FileOptions): string {
-    return `${this.#path}/file${queryText({ path, at })}`;
+  filePath({ path, at, format }: DownloadOptions): string {
+    return `${this.#path}/file${queryText({ path, at, format })}`;
   }
 
   /** A URL from which a browser can download a file. It is valid for a minute, so ask for it on a click. */
-  async fileUrl(file: FileOptions): Promise<string> {
+  async fileUrl(file: DownloadOptions): Promise<string> {
     const body = jsonBody({ path: this.filePath(file) });
     const { path } = await this.#connection.json<{ path: string }>({
       method: 'POST',
@@ -179,7 +192,7 @@ export class VolumeClient {
   }
 
   /** The content of a file. Throws unless all of it has arrived. */
-  async *download(file: FileOptions & Pick<WaitOptions, 'signal'>): AsyncGenerator<Uint8Array> {
+  async *download(file: DownloadOptions & Pick<WaitOptions, 'signal'>): AsyncGenerator<Uint8Array> {
     const { signal: stop = new AbortController().signal } = file;
     const { body } = await this.#connection.stream({
       path: this.filePath(file),
@@ -193,6 +206,16 @@ export class VolumeClient {
       const message = `The download of "${file.path}" is incomplete: the file has changed or is damaged, or a connection was lost. Try again, or choose another entry of the history.`;
       throw new OrionError('CONFLICT', message, { cause });
     }
+  }
+
+  /** A text file of the live data, with the checksum that an upload of its next version needs. */
+  async text(path: string): Promise<VolumeText> {
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/text${queryText({ path })}` });
+  }
+
+  /** The path and query of the WebSocket that writes a file. */
+  uploadPath({ path, bytes, replaces }: UploadOptions): string {
+    return `${this.#path}/upload${queryText({ path, bytes, replaces })}`;
   }
 
   /** Restores one file or directory while its services run. What it replaces becomes an entry of the history with `only`. */

@@ -172,6 +172,8 @@ export const limits = {
   copyEntriesMax: 1_000_000,
   /** Bytes of one such copy. */
   copyBytesMax: 1024 * 1024 * MiB,
+  /** A file of a volume that is read as text, for an editor. */
+  textFileBytesMax: MiB,
   /** Log lines that one stream may have in flight from agent to reader. */
   logCreditLines: 1_000,
   /** Log streams open at once on one leader. */

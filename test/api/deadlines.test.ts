@@ -54,6 +54,7 @@ const backupRoutes = [
   'GET /api/volumes/{name}/history',
   'GET /api/volumes/{name}/files',
   'GET /api/volumes/{name}/file',
+  'GET /api/volumes/{name}/text',
   'POST /api/volumes/{name}/restore',
   'POST /api/volumes/{name}/path-restores',
   'GET /api/apps/{name}/volumes/history',

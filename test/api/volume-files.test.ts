@@ -1,21 +1,29 @@
 // The routes for single files of a volume, through a follower: what they ask of which node, and what they refuse.
 
-import { Duplex } from 'node:stream';
+import { createHash } from 'node:crypto';
+import { Duplex, Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
-import { sendDownload } from '../../src/features/volumes/file-download.ts';
+import { readText, sendDownload, sendTar } from '../../src/features/volumes/file-download.ts';
 import type { FileParts } from '../../src/features/volumes/file-streams.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { PathRestore } from '../../src/model/volumes/files-schema.ts';
+import type { FilesRequest } from '../../src/protocol/agent/volume-files.ts';
 import { CopyWorld } from '../control/copy-world.ts';
 import { everyone, type TestApiOptions } from './rig.ts';
 import { followerOf } from './volume-follower.ts';
 
 const list = 'get /api/volumes/{name}/files';
 const download = 'get /api/volumes/{name}/file';
+const text = 'get /api/volumes/{name}/text';
 const restore = 'post /api/volumes/{name}/path-restores';
 const progress = 'get /api/volumes/{name}/path-restores/{id}';
 
-const outputs = { list: '{"path":"","files":[]}', download: '2\n42', send: 'parcel', restore: '{"files":1}' };
+const outputs: Partial<Record<FilesRequest['action'], string>> = {
+  list: '{"path":"","files":[]}',
+  download: '2\n42',
+  send: 'parcel',
+  restore: '{"files":1}',
+};
 
 /** A volume on n1. n2 has the kept data `part`, and `earlier` of another volume with that name. */
 async function started(parts: Partial<TestApiOptions> = {}) {
@@ -44,7 +52,10 @@ async function started(parts: Partial<TestApiOptions> = {}) {
   return {
     world,
     asked,
-    ask: await followerOf(world, { streams: { openStream, assertReachable: () => {} }, ...parts }),
+    ask: await followerOf(world, {
+      streams: { openStream, assertReachable: () => {}, attach: () => {} },
+      ...parts,
+    }),
   };
 }
 
@@ -132,4 +143,31 @@ test('a download that fails after its last byte is cut short, and its name stays
     [[Buffer.from('ab')]],
     [[expect.any(Error)]],
   ]);
+});
+
+test('a text comes with its checksum, and a wrong path gets its error before a tar file begins', async () => {
+  const { ask } = await started();
+  expect(await ask(text, '200', { query: 'path=a' })).toEqual({
+    text: '42',
+    sha256: createHash('sha256').update('42').digest('hex'),
+  });
+  await ask(text, '404 NOT_FOUND', { query: 'path=absent' });
+  await ask(download, '404 NOT_FOUND', { query: 'path=absent&format=tar' });
+  await ask(download, '400 MALFORMED', { query: 'format=zip' });
+});
+
+test.for(['2\n\xff\xfe', '2\na\0', '2000000\nlong'])('the file %j is not opened as text', async (output) => {
+  await expect(readText('a', Readable.from([Buffer.from(output, 'latin1')]))).rejects.toMatchObject({
+    code: 'INVALID',
+  });
+});
+
+test('a tar file that fails is cut short', async () => {
+  const stream = { start: () => {}, write: async () => {}, end: vi.fn<() => void>() };
+  async function* output(): AsyncGenerator<Buffer> {
+    yield Buffer.alloc(512);
+    throw new Error('It has changed.');
+  }
+  await sendTar(stream, 'd.tar', output());
+  expect(stream.end.mock.calls).toEqual([[expect.any(Error)]]);
 });

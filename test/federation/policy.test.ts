@@ -20,6 +20,8 @@ const local = new Set([
   'get /api/discovery/prometheus',
   'get /api/volumes/{name}/export',
   'get /api/volumes/{name}/file',
+  'get /api/volumes/{name}/text',
+  'get /api/volumes/{name}/upload',
   'post /api/session/downloads',
   'put /api/certificates/{name}',
   'post /api/session',

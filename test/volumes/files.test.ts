@@ -1,7 +1,7 @@
-// The jobs that list, read and restore single files, on real directories.
+// The jobs that list, read, write and restore single files, on real directories.
 
 import { execFileSync, spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -11,11 +11,12 @@ import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
 import { temporaryName } from '../../agent/volumes/files/install.ts';
 import { type FileJob, outputOf, type ReadJob } from '../../agent/volumes/files/jobs.ts';
 import { parcelEnd } from '../../agent/volumes/files/parcel.ts';
+import type { Destination } from '../../agent/volumes/files/restore.ts';
 import { expiredEntries } from '../../agent/volumes/history/retention.ts';
 import { keptIn, keptRecordOf } from '../../agent/volumes/layout.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
-import type { PathRestored, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
+import type { PathRestored, Upload, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { canMountTmpfs, mountTmpfs } from '../e2e/mounts.ts';
 
@@ -54,13 +55,26 @@ class Bench {
     return run({ action, path, after, from: this.from });
   }
 
-  async restore(path: string, { end = [parcelEnd], mounted = [] as string[] } = {}): Promise<PathRestored> {
+  destination(path: string, mounted: readonly string[] = []): Destination {
     const record = {
       ...keptRecordOf({ name: 'v', uid: 'u' }, 'replaced', new Date().toISOString()),
       only: path,
     };
     const scratch = fs.mkdtempSync(join(this.root, 'scratch'));
-    const to = { data: join(this.root, 'live'), scratch, kept: join(this.root, 'kept'), mounted, record };
+    return { data: join(this.root, 'live'), scratch, kept: join(this.root, 'kept'), mounted, record };
+  }
+
+  upload(
+    path: string,
+    text: string,
+    { mounted, ...file }: Partial<Upload> & { mounted?: string[] } = {},
+  ): Promise<Buffer> {
+    const to = this.destination(path, mounted);
+    return run({ action: 'upload', path, bytes: text.length, ...file, to }, [Buffer.from(text)]);
+  }
+
+  async restore(path: string, { end = [parcelEnd], mounted = [] as string[] } = {}): Promise<PathRestored> {
+    const to = this.destination(path, mounted);
     const result = await run({ action: 'restore', path, to }, [await this.read('send', path), ...end]);
     return JSON.parse(result.toString()) as PathRestored;
   }
@@ -229,3 +243,80 @@ test.skipIf(!canMountTmpfs)(
     expect(await other.restore('a')).toMatchObject({ files: 1 });
   },
 );
+
+test.for([false, true])(
+  'a directory or a volume unpacks from its tar file; checksums: %s',
+  async (isSealed) => {
+    const long = 'ü'.repeat(90);
+    const bench =
+      new Bench(`mkdir -p old/a/d/empty; cd old; echo other > other; cd a/d; seq 200000 > ${long}; touch none
+    ln ${long} second; ln -s ../../../outside/a link; chmod 640 second; cd ../../..; find old -exec touch -hd 2020-02-02 {} +`);
+    if (isSealed) await bench.seal();
+    for (const [path, to] of [
+      ['a/d', 'live'],
+      ['', 'whole'],
+    ] as const) {
+      fs.writeFileSync(join(bench.root, 'tar'), await bench.read('tar', path));
+      bench.sh(`mkdir -p ${to}; tar -xpf tar -C ${to}`);
+    }
+    expect(bench.sh('rsync -anic --delete old/a/d/ live/d; rsync -anic --delete old/ whole; ls live')).toBe(
+      'd\n',
+    );
+    await expect(bench.read('tar', 'a/d/link')).rejects.toThrow('not a directory');
+  },
+);
+
+test('a directory with an open file is not packed in place', async () => {
+  const bench = new Bench('mkdir old/db old/photos');
+  const file = fs.openSync(join(bench.root, 'old/db/wal'), 'a');
+  onTestFinished(() => fs.closeSync(file));
+  const pack = (path: string): Promise<Buffer> =>
+    run({ action: 'tar', path, from: bench.from, onlyIfClosed: true });
+  await expect(pack('')).rejects.toMatchObject({ code: 'BUSY' });
+  expect(String(await pack('photos'))).toContain('photos/');
+});
+
+const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+test('an upload keeps the owner, mode and attributes of a file, and its earlier content in the history', async () => {
+  const bench = new Bench(`mkdir -m 750 live/d; echo old > live/d/a; setfattr -n user.tag -v 1 live/d/a
+    if [ "$(id -u)" = 0 ]; then chown 7:8 live/d; chown 999:998 live/d/a; fi; chmod 4710 live/d/a`);
+  const owners = bench.sh('stat -c %u:%g live/d/a live/d');
+  const large = randomBytes(300_000).toString('hex');
+  await bench.upload('d/a', 'new\r\n', { replaces: sha256Of('old\n') });
+  await bench.upload('d/b', large);
+  await bench.upload('d/empty', '');
+  expect(bench.sh('stat -c %u:%g live/d/a live/d/b')).toBe(owners);
+  expect(bench.sh('stat -c %a live/d/*; getfattr -n user.tag --only-values live/d/a')).toBe(
+    '710\n640\n640\n1',
+  );
+  expect(bench.sh('cat kept/*/part/d/a live/d/*') === `old\nnew\r\n${large}`).toBe(true);
+});
+
+test('an upload replaces only the file that its sender has seen, even if that changes during the transfer', async () => {
+  const bench = new Bench('echo old > live/a; ln -s ../outside/a live/link; ln -s ../outside live/out');
+  const replaces = sha256Of('old\n');
+  await expect(bench.upload('a', 'mine')).rejects.toThrow('"a" exists already');
+  await expect(bench.upload('gone', 'mine', { replaces })).rejects.toThrow('was deleted');
+  await expect(bench.upload('link', 'mine', { replaces: 'any' })).rejects.toThrow('not a regular file');
+  await expect(bench.upload('out/a', 'mine', { replaces: 'any' })).rejects.toThrow('no directory "out"');
+  await expect(bench.upload('a', 'mine', { replaces, bytes: 5 })).rejects.toThrow('not complete');
+  async function* input(): AsyncGenerator<Buffer> {
+    bench.sh('echo new > live/a');
+    yield Buffer.from('mine');
+  }
+  const job = { action: 'upload', path: 'a', bytes: 4, replaces, to: bench.destination('a') } as const;
+  await expect(outputOf(job, input(), signal).next()).rejects.toMatchObject({ code: 'PRECONDITION_FAILED' });
+  expect(bench.sh('cat live/a outside/a; ls -A live')).toBe('new\noutside\na\nlink\nout\n');
+});
+
+test('an upload reaches a container that has mounted the file by itself', async () => {
+  const bench = new Bench('echo a long old text > live/a');
+  const mount = fs.openSync(join(bench.root, 'live/a'), 'r');
+  onTestFinished(() => fs.closeSync(mount));
+  await bench.upload('a', 'new', { replaces: 'any', mounted: ['a'] });
+  expect([fs.readFileSync(mount, 'utf8'), bench.sh('cat kept/*/part/a')]).toEqual([
+    'new',
+    'a long old text\n',
+  ]);
+});

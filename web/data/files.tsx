@@ -1,6 +1,9 @@
 // The files of one moment or of the live data, a page of one directory at a time. Each can be downloaded, or restored alone.
+// Those of the live data can be edited and uploaded.
 
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { limits } from '../../src/lib/limits.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { PathRestore, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import type { HistoryEntry, Moment } from '../../src/model/volumes/history-schema.ts';
@@ -21,7 +24,15 @@ import { Pending } from '../ui/notices.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
 import { volumeText } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
-import { filesPath, titleOf } from './places.ts';
+import { FileEditor } from './file-editor.tsx';
+import { childPath, filesPath, titleOf } from './places.ts';
+import { UploadButton } from './upload.tsx';
+
+/** Only spares photos and the like a useless button. The leader decides what is text. */
+const notText = /\.(jpe?g|png|gif|webp|heic|ico|mp[34]|m[ko]v|flac|pdf|zip|[gx]z|tar|db|sqlite3?)$/i;
+
+/** A hub passes on neither the content of files nor uploads. */
+const isWritable = (moment: Moment | undefined): boolean => moment === undefined && member === undefined;
 
 interface Place {
   /** Undefined for the live data. */
@@ -38,10 +49,12 @@ export function Files({
   readonly moment: Moment | undefined;
 }): VNode {
   const [[asked], [path], [after]] = [useParam('volume'), useParam('path'), useParam('after')];
+  const [edited] = useParam('edit');
   const names =
     moment === undefined ? volumes.map(({ metadata }) => metadata.name) : Object.keys(moment.entries);
   const volume = names.find((name) => name === asked || names.length === 1);
   const parts = path.split('/').filter(Boolean);
+  const isEditing = edited !== '' && isWritable(moment);
   return (
     <Panel
       title={printable(titleOf(moment)) + (moment === undefined ? '' : `, ${timeText(moment.time)}`)}
@@ -55,6 +68,7 @@ export function Files({
               {printable(part)}
             </a>
           ))}
+        {isEditing && <a href={location.href}>{printable(edited)}</a>}
       </nav>
       {volume === undefined ? (
         <ul class="list items">
@@ -67,6 +81,13 @@ export function Files({
             </li>
           ))}
         </ul>
+      ) : isEditing ? (
+        <FileEditor
+          key={location.search}
+          volume={volume}
+          path={childPath(path, edited)}
+          back={filesPath(moment, { volume, path })}
+        />
       ) : (
         <Directory key={location.search} moment={moment} volume={volume} path={path} after={after} />
       )}
@@ -76,12 +97,26 @@ export function Files({
 
 function Directory({ moment, volume, path, after }: Place & { readonly after: string }): VNode {
   const at = moment?.entries[volume]?.id;
-  const response = useOnce(() => client.volume(volume).files({ path, at, after: after || undefined }), at);
+  const [writes, setWrites] = useState(0);
+  const response = useOnce(
+    () => client.volume(volume).files({ path, at, after: after || undefined }),
+    `${at} ${writes}`,
+  );
   const { files, next } = valueOf(response) ?? {};
   const pageAfter = (name: string): string => filesPath(moment, { volume, path, after: name });
   return (
     <>
       <Pending response={response} text="Reading the directory…" />
+      {files !== undefined && (
+        <div class="row">
+          {isWritable(moment) && (
+            <UploadButton volume={volume} path={path} onWritten={() => setWrites((count) => count + 1)} />
+          )}
+          <button onClick={() => void download({ moment, volume, path }, 'tar')}>
+            {path === '' ? 'Download the volume' : 'Download this directory'}
+          </button>
+        </div>
+      )}
       {(next !== undefined || after !== '') && (
         <div class="row spread">
           <input
@@ -103,22 +138,19 @@ function Directory({ moment, volume, path, after }: Place & { readonly after: st
       {files?.length === 0 && <Empty text="There are no files here." />}
       <ul class="list items files">
         {files?.map((file) => (
-          <File
-            key={file.name}
-            file={file}
-            moment={moment}
-            volume={volume}
-            path={[path, file.name].filter(Boolean).join('/')}
-          />
+          <File key={file.name} file={file} moment={moment} volume={volume} path={path} />
         ))}
       </ul>
     </>
   );
 }
 
-function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][number] }): VNode {
+/** `directory` has the file. */
+function File({ file, ...directory }: Place & { readonly file: VolumeFiles['files'][number] }): VNode {
   const { name, type, sizeBytes, modified } = file;
+  const place = { ...directory, path: childPath(directory.path, name) };
   const { moment, volume, path } = place;
+  const isEditable = type === 'file' && sizeBytes <= limits.textFileBytesMax && !notText.test(name);
   const entry = moment?.entries[volume];
   const isDirectory = type === 'directory';
   const size = {
@@ -143,7 +175,13 @@ function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][
         </p>
       </div>
       <div class="row small">
+        {isEditable && isWritable(moment) && (
+          <a class="button" href={filesPath(moment, { volume, path: directory.path, edit: name })}>
+            Edit
+          </a>
+        )}
         {type === 'file' && <button onClick={() => void download(place)}>Download</button>}
+        {isDirectory && <button onClick={() => void download(place, 'tar')}>Download</button>}
         {entry !== undefined && type !== 'other' && (
           <button onClick={() => confirmRestore(place, entry, isDirectory)}>Restore</button>
         )}
@@ -153,7 +191,7 @@ function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][
 }
 
 /** The browser saves the file itself, so its size does not matter. */
-async function download({ moment, volume, path }: Place): Promise<void> {
+async function download({ moment, volume, path }: Place, format?: 'tar'): Promise<void> {
   if (member !== undefined)
     return toast.set({
       text: `A hub does not pass files on. Download it from the dashboard of ${member}.`,
@@ -161,7 +199,7 @@ async function download({ moment, volume, path }: Place): Promise<void> {
     });
   try {
     const { origin, pathname, search } = new URL(
-      await client.volume(volume).fileUrl({ path, at: moment?.entries[volume]?.id }),
+      await client.volume(volume).fileUrl({ path, at: moment?.entries[volume]?.id, format }),
     );
     Object.assign(document.createElement('a'), {
       href: originOf(origin) + pathname + search,

@@ -1,4 +1,4 @@
-// The names and URLs of the moments in a timeline: `?at=KEY&volume=NAME&path=DIRECTORY`.
+// The names and URLs of the moments in a timeline: `?at=KEY&volume=NAME&path=DIRECTORY`, and `&edit=FILE`.
 
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
 import { firstEntryOf } from '../../src/model/volumes/moments.ts';
@@ -17,3 +17,6 @@ export function filesPath(moment: Moment | undefined, place: Readonly<Record<str
   const query = new URLSearchParams({ at: moment === undefined ? live : keyOf(moment), ...place });
   return `${location.pathname}?${query.toString()}`;
 }
+
+export const childPath = (directory: string, name: string): string =>
+  directory === '' ? name : `${directory}/${name}`;

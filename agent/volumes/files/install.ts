@@ -16,7 +16,7 @@ import type { Work } from '../copier/work.ts';
 import { isHole } from './parcel.ts';
 import { changedMeanwhile, readBlocks } from './sources.ts';
 
-const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_TRUNC, O_WRONLY } = fs.constants;
 
 export const temporaryName = '.orion-restore-5c1e7a90';
 
@@ -43,6 +43,21 @@ export async function install(tree: Tree, { entry, former, content }: Step, work
   } finally {
     fs.closeSync(handle);
     removeTemporary(tree.at(temporary));
+  }
+}
+
+/** Like {@link install}, but keeps the inode, for a file that a container has mounted. A crash can leave a part of it. */
+export async function overwrite(tree: Tree, { entry, former, content }: Step, work: Work): Promise<void> {
+  work.throwIfEnded();
+  const found = former && isUnchanged(tree.entryAt(entry.path), former) && tree.handleOfEntry(former);
+  if (typeof found !== 'number') throw changedMeanwhile(entry.path);
+  const handle = fs.openSync(handlePath(found), O_WRONLY | O_TRUNC);
+  fs.closeSync(found);
+  try {
+    await fill(handle, content, entry, work);
+    await setMetadata(handle, entry, work);
+  } finally {
+    fs.closeSync(handle);
   }
 }
 

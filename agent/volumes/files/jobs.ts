@@ -14,10 +14,12 @@ import { Work } from '../copier/work.ts';
 import { dataName } from '../paths.ts';
 import { type ArchiveJob, pack, unpack } from './archives.ts';
 import { assertNoJournal } from './databases.ts';
+import { tarOf } from './directory-tar.ts';
 import { modifiedTimeText, noSuchPath, notDirectory, notFile, pageFilesMax } from './listing.ts';
 import { packParcel, unpackParcel } from './parcel.ts';
 import { type Destination, PathRestore } from './restore.ts';
 import { IndexSource, type Source, TreeSource } from './sources.ts';
+import { upload, type UploadJob } from './upload.ts';
 
 type Location =
   /** `seal`: the directory that may have its checksums. */
@@ -26,15 +28,18 @@ type Location =
   | Readonly<Record<'thin' | 'copy' | 'live' | 'sending', string>>;
 
 export interface ReadJob {
-  readonly action: 'list' | 'download' | 'send';
+  readonly action: 'list' | 'download' | 'tar' | 'send';
   readonly path: string;
   readonly after?: string | undefined;
   readonly from: Location;
+  /** A `tar` throws BUSY, before any output, if a program has one of its files open for writing. */
+  readonly onlyIfClosed?: true;
 }
 
 export type FileJob =
   | ReadJob
   | ArchiveJob
+  | UploadJob
   | { readonly action: 'restore'; readonly path: string; readonly to: Destination };
 
 const types = { file: 'file', link: 'file', directory: 'directory', symlink: 'link', fifo: 'other' } as const;
@@ -55,12 +60,21 @@ export async function* outputOf(
     yield JSON.stringify(await restore.run(path, unpackParcel(input)));
     return;
   }
+  if (job.action === 'upload') {
+    yield JSON.stringify(await upload(path, job, input, signal));
+    return;
+  }
   const source = sourceOf(job, new Work('/', { signal }));
   const entry = await source.find(path);
   if (entry === undefined) throw noSuchPath(job.path);
   if (job.action === 'list') {
     if (entry.kind !== 'directory') throw notDirectory(job.path);
     yield JSON.stringify(await list(source, path, job));
+  } else if (job.action === 'tar') {
+    if (entry.kind !== 'directory') throw notDirectory(job.path);
+    if (job.onlyIfClosed && source instanceof TreeSource && source.findOpenFile(path) !== undefined)
+      throw new OrionError('BUSY', `A program writes to a file in "${job.path}".`);
+    yield* tarOf(source, path);
   } else if (job.action === 'download') {
     if (entry.kind !== 'file') throw notFile(job.path);
     yield `${entry.size}\n`;

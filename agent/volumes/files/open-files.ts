@@ -3,11 +3,10 @@
 
 import * as fs from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { OrionError } from '../../../src/lib/errors.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
-import { type Entry, quotePath } from '../copier/entry.ts';
+import type { Entry } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
@@ -29,18 +28,15 @@ export async function assertNoWriterIn(directory: string): Promise<void> {
   }
 }
 
-/** Throws CONFLICT. */
-export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
+/** The first of `entries` that a program has open for writing. */
+export function findOpenFile(tree: Tree, entries: Iterable<Entry>): Entry | undefined {
   const pids = processes();
   const links = groupBy([...writableFilesOf(pids), ...mappedFilesOf(pids)], ({ inode }) => inode);
-  for (const { kind, path, inode } of entries) {
+  for (const entry of entries) {
     // Other file systems have the same inode numbers.
     const isSame = ({ link }: { readonly link: string }): boolean =>
-      unlessUnreadable(() => fs.statSync(link).dev === fs.lstatSync(tree.at(path)).dev) === true;
-    if (kind === 'file' && links.get(inode)?.some(isSame) === true)
-      throw new OrionError(
-        'CONFLICT',
-        `A program has ${quotePath(path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,
-      );
+      unlessUnreadable(() => fs.statSync(link).dev === fs.lstatSync(tree.at(entry.path)).dev) === true;
+    if (entry.kind === 'file' && links.get(entry.inode)?.some(isSame) === true) return entry;
   }
+  return undefined;
 }

@@ -3,12 +3,13 @@
 //
 // Q1. Work on live data ends with the first orders that begin to move or replace it. A restore would miss the
 //     last copy, and an open file would keep a device mounted.
-// Q2. The restores of one volume take turns.
+// Q2. The restores and uploads of one volume take turns.
 
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { type Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { present } from '../../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -33,7 +34,7 @@ import type { Destination } from './restore.ts';
 
 /** Each request has a helper process. */
 const requestsMax = 8;
-const slotKinds = { list: 'query', download: 'download', send: 'restore' } as const;
+const slotKinds = { list: 'query', download: 'download', tar: 'download', send: 'restore' } as const;
 
 type Data<Kind> = Extract<FilesRequest['data'], { kind: Kind }>;
 type Reading = Omit<ReadJob, 'from'> & { readonly volume: VolumeId };
@@ -58,7 +59,8 @@ export class FileRequests implements VolumeExtension {
     for (const [{ action, volume, data }, controller] of this.#running) {
       if (data.kind !== 'live') continue;
       const { epoch, operation } = this.#groupOf(volume)?.volumes.find(({ uid }) => uid === volume.uid) ?? {};
-      const isInTheWay = operation !== undefined && (action === 'restore' || operation.step !== 'preparing');
+      const isWrite = action === 'restore' || action === 'upload';
+      const isInTheWay = operation !== undefined && (isWrite || operation.step !== 'preparing');
       if (epoch !== data.epoch || isInTheWay) controller.abort(notHere(volume));
     }
   }
@@ -151,16 +153,34 @@ export class FileRequests implements VolumeExtension {
       );
   }
 
-  #run({ action, data, ...rest }: FilesRequest, transfer: Transfer): Promise<void> {
+  #run({ action, data, upload, ...rest }: FilesRequest, transfer: Transfer): Promise<void> {
     if (action === 'restore')
       return this.#withDestination(rest.volume, rest.path, (to) =>
         runJob({ action, path: rest.path, to }, transfer),
+      );
+    if (action === 'upload')
+      return this.#withDestination(rest.volume, rest.path, (to) =>
+        runJob({ action, path: rest.path, ...present(upload, 'an upload has a size'), to }, transfer),
       );
     const reading = { ...rest, action };
     if (data.kind === 'kept') return this.#readKept(reading, data, transfer);
     if (data.kind === 'copy') return this.#readCopy(reading, data, transfer);
     if (data.kind === 'backup') return this.#readBackup(reading, data, transfer);
-    return runJob({ ...reading, from: { data: this.#liveOf(rest.volume).data } }, transfer);
+    return this.#readLive(reading, transfer);
+  }
+
+  /** A directory with open files, such as those of a database, is packed from a copy of one moment. */
+  async #readLive(reading: Reading, transfer: Transfer): Promise<void> {
+    const from = { data: this.#liveOf(reading.volume).data };
+    try {
+      await runJob({ ...reading, from, onlyIfClosed: true }, transfer);
+    } catch (error) {
+      if (!isOrionError(error, 'BUSY')) throw error;
+      const work = { signal: transfer.signal, onProgress: () => {}, reader: 'download' } as const;
+      await this.#host.withGenerations([reading.volume], work, async (held, signal) => {
+        for (const { data } of held) await runJob({ ...reading, from: { data } }, { ...transfer, signal });
+      });
+    }
   }
 
   /** Runs the restores of one volume one after the other (Q2). */
@@ -214,7 +234,7 @@ export class FileRequests implements VolumeExtension {
     const replaced = new OrionError('NOT_FOUND', 'A newer copy has replaced that one: see the history.');
     // An owner would copy the whole volume.
     if (this.#groupOf(reading.volume)?.owner === this.#node.nodeId) throw replaced;
-    const reader = reading.action === 'download' ? reading.action : undefined;
+    const reader = slotKinds[reading.action] === 'download' ? ('download' as const) : undefined;
     const work = { signal: transfer.signal, onProgress: () => {}, reader };
     await this.#host.withGenerations([reading.volume], work, async ([held], signal) => {
       if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
@@ -241,6 +261,7 @@ export class FileRequests implements VolumeExtension {
     if (reading.action === 'list')
       return void output.write(JSON.stringify(await read((files) => files.list(reading.after))));
     if (reading.action === 'download') return read((files) => files.download(output));
+    if (reading.action === 'tar') return read((files) => files.dump(output));
     return layout.withScratch(async (scratch) => {
       const data = join(scratch, dataName);
       await read((files) => files.unpack(data));

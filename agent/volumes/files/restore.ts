@@ -24,8 +24,7 @@ import { Work } from '../copier/work.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
 import { partName } from '../paths.ts';
 import { assertNoDatabase } from './databases.ts';
-import { install, type Step, temporaryName } from './install.ts';
-import { assertClosed } from './open-files.ts';
+import { install, overwrite, type Step, temporaryName } from './install.ts';
 import { changesOf } from './parcel.ts';
 import { isInSubtreeOrParent, readBlocks, TreeSource } from './sources.ts';
 
@@ -40,6 +39,8 @@ export interface Destination {
   readonly kept: string;
   /** The paths that containers mount by themselves. They would stay on a replaced file. */
   readonly mounted: readonly string[];
+  /** Such a file is written in place. Otherwise it is refused. */
+  readonly overwritesMounted?: true;
   /** For what is replaced. */
   readonly record: KeptRecord;
 }
@@ -65,7 +66,7 @@ export class PathRestore {
   }
 
   async run(path: string, parcel: AsyncIterable<Change>): Promise<PathRestored> {
-    assertClosed(this.#tree, this.#live.walk(path));
+    this.#assertClosed(path);
     await this.#stage(path, parcel);
     assertNoDatabase(
       this.#tree,
@@ -73,16 +74,32 @@ export class PathRestore {
     );
     const copy = await this.#copyReplaced();
     this.#requireSpace();
-    assertClosed(this.#tree, this.#live.walk(path));
+    this.#assertClosed(path);
     const kept = copy && this.#keep(copy);
     try {
-      for (const step of this.#steps) await install(this.#tree, step, this.#work);
+      for (const step of this.#steps) {
+        const isInPlace = step.former !== undefined && this.#isMounted(step.former);
+        await (isInPlace ? overwrite : install)(this.#tree, step, this.#work);
+      }
       await syncFileSystem(this.#to.data);
     } catch (cause) {
       const before = kept === undefined ? '' : `, and the earlier ones are kept as ${kept}`;
-      throw new Error(`Some files may be restored already${before}. ${messageOf(cause)}`, { cause });
+      throw new Error(`Some files may be written already${before}. ${messageOf(cause)}`, { cause });
     }
     return { files: this.#steps.filter(({ entry }) => entry.kind !== 'directory').length, kept };
+  }
+
+  #assertClosed(path: string): void {
+    const open = this.#live.findOpenFile(path);
+    if (open !== undefined)
+      throw new OrionError(
+        'CONFLICT',
+        `A program has ${quotePath(open.path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,
+      );
+  }
+
+  #isMounted({ path }: Entry): boolean {
+    return this.#to.mounted.some((one) => pathFrom(one) === path);
   }
 
   async #stage(path: string, parcel: AsyncIterable<Change>): Promise<void> {
@@ -132,7 +149,7 @@ export class PathRestore {
         );
       if (former.kind === 'directory') return void this.#parents.push(former);
       if (await this.#isSame(entry, file, former)) return;
-      if (this.#to.mounted.some((one) => pathFrom(one) === path))
+      if (this.#isMounted(entry) && this.#to.overwritesMounted !== true)
         throw new OrionError(
           'CONFLICT',
           `${quotePath(path)} is mounted as a single file: stop its service first.`,

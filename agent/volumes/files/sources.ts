@@ -13,6 +13,7 @@ import { KeptGenerationReader, type KeptGenerationOptions } from '../copier/kept
 import { copierLimits } from '../copier/limits.ts';
 import { handlePath, type Tree } from '../copier/tree.ts';
 import type { Work } from '../copier/work.ts';
+import { findOpenFile } from './open-files.ts';
 
 const { blockBytes } = copierLimits;
 
@@ -72,6 +73,11 @@ export class TreeSource implements Source {
       const entry = found.kind === 'link' ? this.#tree.entryAt(found.path) : found;
       if (entry !== undefined) yield entry;
     }
+  }
+
+  /** A file at or below `path` that a program has open for writing. */
+  findOpenFile(path: string): Entry | undefined {
+    return findOpenFile(this.#tree, this.walk(path));
   }
 
   async *withAttributes(entries: Iterable<Entry>): AsyncGenerator<Entry> {

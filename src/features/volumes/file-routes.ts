@@ -1,8 +1,6 @@
-// The routes that list, download and restore single files of a volume. They need the agents, so the leader serves them.
+// The routes that list, download, upload and restore single files of a volume. They need the agents, so the leader serves them.
 
 import { OrionError } from '../../lib/errors.ts';
-import { obstacleInHolds } from '../../model/holds/admission.ts';
-import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Volume } from '../../model/objects.ts';
 import { namesInPath, pathOfNames } from '../../model/volumes/file-names.ts';
 import { volumeFilesSchema } from '../../model/volumes/files-schema.ts';
@@ -13,17 +11,18 @@ import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { rowsOf } from '../../server/state/rows.ts';
 import { assertOwnEntry, assertUnprotected } from './access.ts';
-import { downloadHeaders, sendDownload } from './file-download.ts';
+import { downloadHeaders, readText, sendDownload, sendTar } from './file-download.ts';
 import { fileSpec } from './file-spec.ts';
 import {
+  assertCurrentAgent,
   type FileParts,
   FileStreams,
   streamOutput,
   streamResult,
   type DataLocation,
 } from './file-streams.ts';
+import { uploadRoutes } from './file-upload.ts';
 import { withoutSource } from './history.ts';
 import { PathRestores } from './path-restores.ts';
 
@@ -31,7 +30,11 @@ type VolumeCall = Pick<Call<'{name}'>, 'context' | 'request' | 'reply' | 'params
 
 export function fileRoutes(parts: FileParts, onEvent: FeatureHost['onEvent']): readonly Handler[] {
   const streams = new FileStreams(parts);
-  return [...readRoutes(streams, onEvent), ...restoreRoutes(streams, new PathRestores(streams, onEvent))];
+  return [
+    ...readRoutes(streams, onEvent),
+    ...uploadRoutes(streams, parts.tunnels, onEvent),
+    ...restoreRoutes(streams, new PathRestores(streams, onEvent)),
+  ];
 }
 
 const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): readonly Handler[] => [
@@ -49,30 +52,54 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
   }),
 
   handle(fileSpec.file, async (call) => {
-    const { context, request, reply } = call;
-    const { at, path: written } = call.readQuery();
+    const { context, request, reply, params } = call;
+    const { at, format, path: written } = call.readQuery();
+    if (format !== undefined && format !== 'tar')
+      throw new OrionError('MALFORMED', '"format" must be "tar" or omitted.');
     const path = normalized(written);
+    const savedAs = format === undefined ? path : `${path || params.name}.tar`;
     if (request.method === 'HEAD') {
       await volumeOf(call);
-      return reply.headers(downloadHeaders(path)).send();
+      return reply.headers(downloadHeaders(savedAs)).send();
     }
     if (!call.isLeader()) return call.forward();
     const signal = signalOf(call);
     const site = await siteAt(call, streams, at);
+    if (format === 'tar') {
+      assertCurrentAgent(context.unredactedView, site);
+      // A wrong path gets its error before the response begins.
+      await streamResult(await streams.open(site, { action: 'list', path }, signal), volumeFilesSchema);
+    }
     const response = new ReplyStream(request, reply, context.clients);
-    const caller = callerOf(request.raw).name;
-    context.log({ caller, volume: site.volume.name, at, path }, 'download of a file requested');
-    const message = `${caller} began to download a file of ${at ?? 'the live data'}`;
-    const regarding = { kind: 'Volume', ...site.volume } as const;
-    onEvent({ regarding, type: 'Normal', reason: 'VolumeExported', message, source: 'peer' });
-    await sendDownload(
-      response,
-      path,
-      streamOutput(await streams.open(site, { action: 'download', path }, signal)),
-    );
+    recordRead(call, onEvent, { site, at, path });
+    const output = streamOutput(await streams.open(site, { action: format ?? 'download', path }, signal));
+    await (format === 'tar' ? sendTar : sendDownload)(response, savedAs, output);
     return reply;
   }),
+
+  handle(fileSpec.text, async (call) => {
+    const path = normalized(call.readQuery().path);
+    if (!call.isLeader()) return call.forward();
+    const signal = signalOf(call);
+    const site = await siteAt(call, streams, undefined);
+    recordRead(call, onEvent, { site, at: undefined, path });
+    const output = streamOutput(await streams.open(site, { action: 'download', path }, signal));
+    return sendJson(call.reply, 200, await readText(path, output));
+  }),
 ];
+
+/** The role readonly sees events, so only the log has the path. */
+function recordRead(
+  { context, request }: VolumeCall,
+  onEvent: FeatureHost['onEvent'],
+  { site, at, path }: { readonly site: DataLocation; readonly at: string | undefined; readonly path: string },
+): void {
+  const caller = callerOf(request.raw).name;
+  context.log({ caller, volume: site.volume.name, at, path }, 'download of a file requested');
+  const message = `${caller} began to download files of ${at ?? 'the live data'}`;
+  const regarding = { kind: 'Volume', ...site.volume } as const;
+  onEvent({ regarding, type: 'Normal', reason: 'VolumeExported', message, source: 'peer' });
+}
 
 const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly Handler[] => [
   handle(fileSpec.restorePath, async (call) => {
@@ -90,10 +117,7 @@ const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly H
     const id = operation + bodyDigest;
     const repeated = restores.find(volume.metadata.uid, id);
     if (repeated !== undefined) return sendJson(reply, 202, repeated);
-    const obstacle = obstacleInHolds('restoreFile', scopeOfData([volume], rowsOf(view)));
-    if (obstacle !== undefined)
-      throw new OrionError('CONFLICT', `No file can be restored now, because ${obstacle}.`);
-    const to = streams.liveSite(volume, view);
+    const to = streams.writableSite(volume, view);
     const entry = await streams.entryAt(volume, at);
     assertOwnEntry(request.raw, volume, entry);
     const from = streams.siteOf(volume, entry);

@@ -1,7 +1,15 @@
 // The OpenAPI entries of the routes for single files of a volume.
 
+import { limits } from '../../lib/limits.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
-import { jsonResponse, type Spec, textParameter, unavailable } from '../../server/api/spec/route.ts';
+import {
+  countParameter,
+  jsonResponse,
+  type Spec,
+  textParameter,
+  unavailable,
+  upgradeResponses,
+} from '../../server/api/spec/route.ts';
 
 const reading = {
   method: 'get',
@@ -28,11 +36,12 @@ export const fileSpec = {
   file: {
     ...reading,
     path: '/api/volumes/{name}/file',
-    summary: 'Download a file of a volume, or of an entry of its history',
-    description: 'If the file is damaged or changes meanwhile, the response ends before its Content-Length.',
+    summary: 'Download a file or directory of a volume, or of an entry of its history',
+    description: 'If the file is damaged or changes meanwhile, the response is cut off.',
     query: [
       path,
       at,
+      textParameter('format', '`tar` for a directory, or without `path` for the whole volume'),
       textParameter('grant', 'takes the place of a token; POST /api/session/downloads adds it'),
     ],
     responses: {
@@ -41,6 +50,31 @@ export const fileSpec = {
         content: { type: 'application/octet-stream', schema: { type: 'string' } },
       },
     },
+  },
+  text: {
+    ...reading,
+    path: '/api/volumes/{name}/text',
+    summary: 'Read a text file of a volume, to edit it',
+    description: 'It must be UTF-8, and at most 1 MiB.',
+    query: [path],
+    responses: { 200: jsonResponse('VolumeText', 'its content and checksum') },
+  },
+  upload: {
+    ...reading,
+    path: '/api/volumes/{name}/upload',
+    summary: 'Write a file into a volume',
+    description:
+      'A WebSocket. The first byte of each binary message gives its type. The client sends the content as 0, in messages of at most 128 KiB. Last comes 5 if the file is written, or 6 with the reason, which may begin with an error code and a colon. A replaced file becomes an entry of the history.',
+    query: [
+      path,
+      countParameter('bytes', 'the size of the file; required', limits.copyBytesMax),
+      textParameter(
+        'replaces',
+        'the SHA-256 that the present file must have, or `any`; default: there must be none',
+      ),
+    ],
+    responses: upgradeResponses,
+    errors: ['NOT_FOUND', 'INVALID', ...unavailable],
   },
   restorePath: action('Volume', 'path-restores', {
     linked: true,

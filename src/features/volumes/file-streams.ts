@@ -4,9 +4,14 @@ import type { Duplex } from 'node:stream';
 import type { z } from 'zod';
 import { assert, present } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
+import { obstacleInHolds } from '../../model/holds/admission.ts';
+import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Volume } from '../../model/objects.ts';
+import { errorIn } from '../../protocol/agent/tunnel-frames.ts';
 import type { FilesRequest } from '../../protocol/agent/volume-files.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
 import { isServed } from './control/copies.ts';
@@ -17,7 +22,7 @@ import { volumeLimits } from './limits.ts';
 
 export interface FileParts extends HistoryParts {
   readonly backups: Pick<BackupLists, 'existingTargets' | 'list' | 'repositoryFor'>;
-  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'openStream'>;
+  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'attach' | 'openStream'>;
 }
 
 export type DataLocation = Pick<FilesRequest, 'volume' | 'data'> & { readonly node: string };
@@ -56,6 +61,14 @@ export class FileStreams {
     return this.#site(volume, node, { kind: 'live', epoch });
   }
 
+  /** Like {@link liveSite}, and also throws CONFLICT while an operation could undo a write. */
+  writableSite(volume: Volume, view: View): DataLocation {
+    const obstacle = obstacleInHolds('restoreFile', scopeOfData([volume], rowsOf(view)));
+    if (obstacle !== undefined)
+      throw new OrionError('CONFLICT', `No file can be written now, because ${obstacle}.`);
+    return this.liveSite(volume, view);
+  }
+
   siteOf(volume: Volume, entry: Restorable): DataLocation {
     const { source } = entry;
     const node = entry.kind === 'backup' ? present(entry.reader, 'a node has listed it') : entry.node;
@@ -89,6 +102,12 @@ export class FileStreams {
   }
 }
 
+/** Throws CONFLICT for an agent of the previous release, which knows neither `tar` nor `upload`. */
+export function assertCurrentAgent(view: View, { node }: DataLocation): void {
+  if (!agentSupports(view.nodes.get(node), 'level6'))
+    throw new OrionError('CONFLICT', `The agent of ${node} is too old for this: upgrade it.`);
+}
+
 /** Throws the error of the node, unless all has arrived. */
 export async function* streamOutput(stream: Duplex): AsyncGenerator<Buffer> {
   try {
@@ -109,7 +128,7 @@ export async function streamResult<Result>(stream: Duplex, schema: z.ZodType<Res
 }
 
 function nodeError(error: unknown): OrionError {
-  const [, named, message = ''] = /^(?:([A-Z_]+): )?(.*)/s.exec(messageOf(error)) ?? [];
+  const { code: named, message } = errorIn(messageOf(error));
   const code = (['NOT_FOUND', 'INVALID', 'BUSY'] as const).find((one) => one === named) ?? 'CONFLICT';
   return new OrionError(code, message.slice(0, volumeLimits.errorCharsMax));
 }

@@ -38,6 +38,7 @@ import {
   pathRestoreSchema,
   restorePathBodySchema,
   volumeFilesSchema,
+  volumeTextSchema,
 } from '../../model/volumes/files-schema.ts';
 import {
   appHistorySchema,
@@ -136,6 +137,7 @@ export const volumeModel = {
     Survey: surveySchema,
     DownloadLink: downloadLinkSchema.describe('With its grant.'),
     VolumeFiles: volumeFilesSchema,
+    VolumeText: volumeTextSchema,
     PathRestore: pathRestoreSchema,
     VolumeHistory: volumeHistorySchema,
     RestoreStarted: restoreStartedSchema,

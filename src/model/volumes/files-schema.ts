@@ -1,6 +1,7 @@
 // Single files of a volume, or of an entry of its history. file-names.ts has the notation of names and paths.
 
 import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
 import { historyEntrySchema, restoreBodySchema } from './history-schema.ts';
 
 const volumeFileSchema = z.strictObject({
@@ -16,6 +17,20 @@ export const volumeFilesSchema = z.strictObject({
   path: z.string().describe('The directory, without a slash at either end. Empty for the root.'),
   files: z.array(volumeFileSchema).describe('In the order of the bytes of their names.'),
   next: z.string().optional().describe('The value of `after` for the next page. Absent on the last one.'),
+});
+
+export const volumeTextSchema = z.strictObject({
+  text: z.string().describe('The content, with its line ends and byte order mark.'),
+  sha256: z.string().describe('Of the content, in hex. Pass it as `replaces` when you upload a new version.'),
+});
+
+export const uploadSchema = z.strictObject({
+  bytes: z.int().min(0).max(limits.copyBytesMax),
+  /** The SHA-256 of the file that it replaces, or `any`. Absent: there must be none. */
+  replaces: z
+    .string()
+    .regex(/^(any|[\da-f]{64})$/, 'must be "any", or a SHA-256 in hex')
+    .optional(),
 });
 
 export const downloadLinkSchema = z.strictObject({
@@ -55,4 +70,6 @@ export const pathRestoreSchema = z.strictObject({
 
 export type PathRestore = z.infer<typeof pathRestoreSchema>;
 export type PathRestored = z.infer<typeof pathRestoredSchema>;
+export type Upload = z.infer<typeof uploadSchema>;
+export type VolumeText = z.infer<typeof volumeTextSchema>;
 export type VolumeFiles = z.infer<typeof volumeFilesSchema>;

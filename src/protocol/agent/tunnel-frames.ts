@@ -1,6 +1,7 @@
 // Binary frames of a tunnel (tunnel.ts); the first byte is the type. No zod here, because the CLI loads this file at
 // startup.
 
+import { errorCodes, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 
 /** First byte of a frame. */
@@ -32,6 +33,12 @@ const kinds = Object.keys(tunnelFrames) as TunnelFrameKind[];
 
 export function encodeFrame(kind: TunnelFrameKind, data: Uint8Array | string = ''): Buffer {
   return Buffer.concat([Buffer.of(tunnelFrames[kind]), typeof data === 'string' ? Buffer.from(data) : data]);
+}
+
+/** The text of an `error` frame about the files of a volume, which may begin with a code (volume-files.ts). */
+export function errorIn(text: string): OrionError {
+  const code = errorCodes.find((one) => text.startsWith(`${one}: `));
+  return new OrionError(code ?? 'CONFLICT', code === undefined ? text : text.slice(code.length + 2));
 }
 
 /** Undefined for what is no frame. */

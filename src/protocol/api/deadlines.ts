@@ -42,6 +42,7 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'POST /api/volumes/{name}/restore': history,
   'GET /api/volumes/{name}/files': history,
   'GET /api/volumes/{name}/file': history,
+  'GET /api/volumes/{name}/text': history,
   'POST /api/volumes/{name}/path-restores': history,
   'GET /api/apps/{name}/volumes/history': history,
   'POST /api/apps/{name}/volumes/restore': history,

@@ -28,7 +28,7 @@ export function whatOf(entry: HistoryEntry): string {
       return entry.isOfOtherSide === true ? 'backup by the other side of a takeover or restore' : entry.kind;
     case 'kept':
       if (entry.only !== undefined && entry.cause !== 'original')
-        return `only ${entry.only}, replaced by a restore`;
+        return `only ${entry.only}, before it was replaced`;
       return reasons[entry.cause ?? entry.reason];
     default:
       return unreachable(entry);
