@@ -9,6 +9,7 @@ import {
 } from '../../src/protocol/agent/updates.ts';
 import { NotInRegistry, type Registry } from './registry.ts';
 import { ReleaseChoice } from './release-choice.ts';
+import { releaseNotesIn } from './release-notes.ts';
 
 /** `own`: the tag of the image that runs. */
 export async function findNewestImage(
@@ -16,6 +17,20 @@ export async function findNewestImage(
   own: string,
   question: RegistryQuestion,
 ): Promise<FoundImage> {
+  const found = await findImage(registry, own, question);
+  const newer = found.isCurrent === false ? found.tag : found.higher;
+  if (question.wantsNotes !== true || newer === undefined || registry.isShortOfPulls) return found;
+  try {
+    return {
+      ...found,
+      releaseNotes: releaseNotesIn(await registry.labels(await registry.describe(newer))) ?? null,
+    };
+  } catch {
+    return found; // The update matters more than its link.
+  }
+}
+
+async function findImage(registry: Registry, own: string, question: RegistryQuestion): Promise<FoundImage> {
   const { tag, range, current, dates } = question;
   if (tag !== undefined || parseTag(own) === undefined) return resolveTag(registry, tag ?? own, question);
   const choice = new ReleaseChoice(registry, { tag: own, digests: current }, range, dates ?? {});

@@ -82,16 +82,25 @@ export class Registry {
   }
 
   /** When the image was built, or the first one for Linux in an index. NaN if it does not say. This counts as a pull. */
-  async createdMs({ digest, isIndex }: ManifestInfo): Promise<number> {
+  async createdMs(image: ManifestInfo): Promise<number> {
+    return Date.parse(String(fieldOf(await this.#configurationOf(image), 'created')));
+  }
+
+  /** Of the same image. This counts as a pull, too. */
+  async labels(image: ManifestInfo): Promise<unknown> {
+    return fieldOf(fieldOf(await this.#configurationOf(image), 'config'), 'Labels');
+  }
+
+  async #configurationOf({ digest, isIndex }: ManifestInfo): Promise<unknown> {
     const [image] = isIndex ? [...(await this.imagesIn(digest)).values()].flat() : [digest];
-    if (!isDigest(image)) return Number.NaN;
+    if (!isDigest(image)) return undefined;
     const manifest = parseJson((await this.#read('GET', `manifests/${image}`)).text);
     const config = fieldOf(fieldOf(manifest, 'config'), 'digest');
     // A manifest of the first schema has the configuration in its history.
     const text = isDigest(config)
       ? (await this.#read('GET', `blobs/${config}`)).text
       : fieldOf(fieldOf(fieldOf(manifest, 'history'), '0'), 'v1Compatibility');
-    return Date.parse(String(fieldOf(parseJson(String(text)), 'created')));
+    return parseJson(String(text));
   }
 
   /** The digests of the images for Linux in an index, by their architecture. */

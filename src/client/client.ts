@@ -62,6 +62,7 @@ import type { Isolation } from '../protocol/api/isolation.ts';
 import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
 import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
 import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
+import type { Restrictions } from '../protocol/api/restrictions.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
 import type {
   AskedInvitation,
@@ -755,6 +756,11 @@ export class OrionClient {
   /** The caller's name and role. */
   async whoami(): Promise<WhoAmI> {
     return this.#read('/api/whoami');
+  }
+
+  /** The objects that need a higher role than the caller has, such as privileged services. */
+  async restrictions(): Promise<Restrictions> {
+    return this.#read('/api/restrictions');
   }
 
   /** Adds a peer, which must be running with `--join`; the leader promotes it when it has caught up, unless `as: learner`. */

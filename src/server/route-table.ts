@@ -3,6 +3,7 @@
 import { deviceSpec } from './api/dashboard/devices.ts';
 import { invitationSpec } from './api/dashboard/invitations.ts';
 import { sessionSpec } from './api/dashboard/sessions.ts';
+import { restrictionSpec } from './api/resources/restrictions.ts';
 import { secretSpec } from './api/resources/secrets.ts';
 import { securitySpec } from './api/resources/security.ts';
 import { tokenSpec } from './api/resources/tokens.ts';
@@ -21,6 +22,7 @@ const specs: readonly Spec[] = [
   usageSpec,
   secretSpec,
   tokenSpec,
+  restrictionSpec,
   ...Object.values<Feature>(features).map(({ spec = {} }) => spec),
   sessionSpec,
   deviceSpec,

@@ -215,3 +215,18 @@ test.each([
   );
   expect([pauses, outcome]).toEqual([expected, result]);
 });
+
+test.each([
+  ['https://github.com/team/app.git', 'https://github.com/team/app/releases'],
+  ['https://github.com/team/app/tree/main/docker', 'https://github.com/team/app/releases'],
+  ['https://user:word@gitlab.com/a/b/c/', 'https://gitlab.com/a/b/c/-/releases'],
+  ['https://example.org/app', 'https://example.org/app'],
+  ['javascript:alert(1)', null],
+  [7, null],
+])('a new image whose source is %s has the release notes %s', async (source, releaseNotes) => {
+  const config = JSON.stringify({ config: { Labels: { 'org.opencontainers.image.source': source } } });
+  const image = JSON.stringify({ config: { digest: digestOf(config) } });
+  const { host } = await hub({ '1.0': indexOf({ amd64: digestOf(image) }), image, config });
+  const found = await findNewestImage(open(host), '1.0', { ...question, wantsNotes: true });
+  expect(found).toMatchObject({ isCurrent: false, releaseNotes });
+});

@@ -140,6 +140,7 @@ async function askLogins(): Promise<void> {
 
 test('every operation of a locked cluster answers what the document says', async () => {
   await ask('get /api/whoami');
+  await ask('get /api/restrictions');
   await ask('post /api/session');
   await ask('post /api/session/links');
   await ask('post /api/session/downloads', { path: '/api/volumes/db/file?path=a' });

@@ -1,13 +1,13 @@
 // A failed update restores images and data by itself, unless a client can have connected.
 
 import { expect, test } from 'vitest';
-import { planUndo, type UndoPlan } from '../../src/features/app-actions/state/undo-plan.ts';
 import { undoWarnings } from '../../src/features/app-actions/undo-gaps.ts';
 import { appIn } from '../../src/features/updates/state/facts.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { planUndo, type UndoPlan } from '../../src/model/services/undo-plan.ts';
 import { versionWarnings } from '../../src/server/api/resources/version-warnings.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';

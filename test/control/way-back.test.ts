@@ -2,7 +2,6 @@
 
 import { expect, test } from 'vitest';
 import { surplusOfRollouts } from '../../agent/volumes/history/retention.ts';
-import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
 import { planRestore, revisionWithData } from '../../src/features/updates/control/way-back.ts';
 import { appIn } from '../../src/features/updates/state/facts.ts';
 import { keptDataTime } from '../../src/features/updates/state/kept-at.ts';
@@ -11,6 +10,7 @@ import { keptTransfersOf } from '../../src/features/volumes/control/kept-transfe
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { AssignmentReport, CommandBody } from '../../src/model/command.ts';
+import { planUndo } from '../../src/model/services/undo-plan.ts';
 import type { RolloutKeep } from '../../src/model/volumes/keep-schema.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { CopyWorld, mounting } from './copy-world.ts';

@@ -93,7 +93,7 @@ const collections = `addresses alerts apps archives assignments backups backupta
 /** What a link carries: paths below `/api/`, with `*` for a parameter. Adding one gives every hub a new right. */
 const pathsByMethod = {
   GET: `${collections.replaceAll(/\w+/g, '$& $&/*')}
-    audit cluster cluster/stats isolation objects openapi.json operations/* rebalance security usage watch whoami
+    audit cluster cluster/stats isolation objects openapi.json operations/* rebalance restrictions security usage watch whoami
     archives/*/content assignments/*/metrics files/*/upload jobs/*/logs runs/*/logs volumes/*/history
     apps/*/logs apps/*/undo-with-data apps/*/volumes/history nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
     services/*/logs services/*/revisions services/*/tunnel services/*/usage volumes/*/files volumes/*/path-restores/*`,

@@ -1,11 +1,11 @@
 // The commands on whole apps: each is one entry, and an undo takes back one change at a time.
 
 import { expect, test } from 'vitest';
-import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
 import { assertLastChange } from '../../src/features/app-actions/undo-gaps.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { planUndo } from '../../src/model/services/undo-plan.ts';
 import { automaticFailover } from '../../src/model/volumes/policy.ts';
 import { applying, Lab } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';

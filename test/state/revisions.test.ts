@@ -39,7 +39,7 @@ test('each revision is kept as it was asked for, with who asked and when', () =>
       index: 2,
       spec: { args: ['a'] },
     },
-    { revision: 2, index: 3, time: metadata.updatedAt, actor: 'anonymous', spec: { args: ['b'] } },
+    { revision: 2, index: 3, time: metadata.updatedAt, actor: 'orion (automatic)', spec: { args: ['b'] } },
   ]);
 });
 

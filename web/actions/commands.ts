@@ -1,8 +1,10 @@
 // The commands that the user's role allows on an object, for buttons, shortcuts and the palette. They come from the descriptor of its kind.
 
 import type { Role } from '../../src/model/security/roles.ts';
+import type { Ability } from '../../src/protocol/api/restrictions.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
+import { neededRole, raisedRole } from '../../src/views/model/needed-role.ts';
 import type { Listed, Ref } from '../../src/views/model/refs.ts';
 import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
@@ -16,6 +18,8 @@ export interface Command {
   readonly key?: string;
   /** For the command of a section, if it needs a higher role than the section. */
   readonly role?: Role;
+  /** For the command of a section: whether this session can use it at all. */
+  readonly isPossible?: () => boolean;
   readonly isDestructive?: true;
   readonly run: () => void;
 }
@@ -23,18 +27,23 @@ export interface Command {
 const actionsOf = (kind: Ref['kind']): readonly KindAction<Listed>[] =>
   kind === 'Revision' || kind === 'App' ? [] : (kindView(kind).actions ?? []);
 
-export const mayChange = (kind: Ref['kind']): boolean =>
-  actionsOf(kind).some(({ role }) => role !== undefined && may(role));
+/** Whether the user may do that to all of `refs`. Some objects need a higher role than others of their kind. */
+export const mayDo = (refs: Ref | readonly Ref[], ability: Ability): boolean =>
+  may(raisedRole(store.world, [refs].flat(), ability) ?? (ability === 'logs' ? 'readonly' : 'developer'));
+
+export const mayChange = (ref: Ref): boolean =>
+  actionsOf(ref.kind).some(({ role }) => role !== undefined && may(role)) && mayDo(ref, 'change');
 
 export function commandsFor(ref: Ref): readonly Command[] {
   const item = itemOf(store.world, ref);
   if (item === undefined) return [];
-  const commands = actionsOf(ref.kind).flatMap(({ key, role = 'readonly', label, run }) => {
+  const commands = actionsOf(ref.kind).flatMap((action) => {
+    const { key, label, run } = action;
     const text = typeof label === 'function' ? label(item, store.world) : label;
-    if (text === undefined || !may(role)) return [];
+    if (text === undefined || !may(neededRole(store.world, [ref], action) ?? 'readonly')) return [];
     return [{ key, label: text, run: () => settle(run([ref.name], store.world)) }];
   });
-  return [...(may('developer') ? formsFor(item) : []), ...commands];
+  return [...(mayDo(ref, 'change') ? formsFor(item) : []), ...commands];
 }
 
 /** Forms for values that do not fit a one-line prompt. Only the dashboard has them. */

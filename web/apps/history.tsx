@@ -1,6 +1,7 @@
 // The changes of an app, newest first, each with a way back to it.
 
 import type { VNode } from 'preact';
+import { anonymousActor } from '../../src/model/actors.ts';
 import { changesText, historyVersionOf, readAppHistory } from '../../src/views/apps/history.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { valueOf } from '../../src/views/model/response.ts';
@@ -20,16 +21,17 @@ export function History({ subject }: { readonly subject: AppSubject }): VNode {
   return (
     <Panel title="Changes">
       <ol class="list items">
-        {valueOf(response)?.map((one, at) => (
+        {valueOf(response)?.map((one) => (
           <li key={one.revision}>
             <div>
               <p class="strong">{printable(changesText(one))}</p>
               <p class="dim small">
-                Revision {one.revision} · {printable(one.actor)} · <Ago at={one.time} />
+                Revision {one.revision} · {one.actor !== anonymousActor && `${printable(one.actor)} · `}
+                <Ago at={one.time} />
               </p>
             </div>
             <Badge text={one.result} tone={resultTones[one.result]} />
-            {mayUndo && at > 0 && (
+            {mayUndo && !one.isRunning && (
               <button class="quiet" onClick={() => openUndo(subject, one.revision)}>
                 Go back to it
               </button>

@@ -11,11 +11,11 @@ import {
 import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
+import { mayDo } from '../actions/commands.ts';
 import { addJob, editProgram } from '../actions/forms.tsx';
 import { VolumeList } from '../data/volumes.tsx';
 import { useCurrentUsage } from '../live/responses.ts';
 import { appPath } from '../paths.ts';
-import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, Link } from '../ui/text.tsx';
 import { LatestEvents } from '../views/latest-events.tsx';
@@ -51,7 +51,7 @@ export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
                   <p class="dim small">{printable(details.join(' · '))}</p>
                 </div>
                 <Badge {...state} />
-                {may('developer') && (
+                {mayDo(refOf(member), 'change') && (
                   <button class="quiet" onClick={() => editProgram(member)}>
                     Edit
                   </button>
@@ -59,7 +59,7 @@ export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
               </li>
             ))}
           </ul>
-          {may('developer') && (
+          {mayDo({ kind: 'App', name: app.name }, 'change') && (
             <div class="row">
               <button onClick={() => addJob(app.name)}>Add a job</button>
             </div>

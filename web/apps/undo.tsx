@@ -11,7 +11,7 @@ import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Close, Pending, Warnings } from '../ui/notices.tsx';
-import { capitalized } from '../ui/text.tsx';
+import { capitalized, withCode } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 
 export function openUndo(subject: AppSubject, revision?: number): void {
@@ -30,10 +30,11 @@ function Undo({
 }): VNode {
   const response = useOnce(() => planUndo(client, subject, revision));
   const plan = valueOf(response);
-  if (plan === undefined)
+  if (plan === undefined || plan.ways.length === 0)
     return (
       <>
         <Pending response={response} text={undoPendingText} />
+        {plan && <p>{plan.summary}</p>}
         <Close />
       </>
     );
@@ -55,7 +56,7 @@ function Undo({
             <label key={label} class="choice">
               <input type="radio" name="extent" value={label} required />
               <span>{label}</span>
-              <span class="dim small">{effect}</span>
+              <span class="dim small">{withCode(effect)}</span>
             </label>
           ),
       )}

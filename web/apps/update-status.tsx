@@ -6,6 +6,7 @@ import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { printable } from '../../src/views/text.ts';
 import { Ago, capitalized, withCode } from '../ui/text.tsx';
 import { appCommand } from './commands.tsx';
+import { ReleaseLinks } from './update.tsx';
 
 /** `isBrief`: it shows only a hold. */
 export function UpdateStatus({
@@ -19,7 +20,7 @@ export function UpdateStatus({
   if (hold !== undefined)
     return (
       <p class="notice accent" role="status">
-        <strong>{hold.label}:</strong> {hold.text} You can leave this page.
+        <strong>{hold.label}:</strong> {withCode(hold.text)} You can leave this page.
       </p>
     );
   if (isBrief) return null;
@@ -47,6 +48,7 @@ export function UpdateStatus({
         <div class="notice accent row spread">
           <p>
             <strong>{available.headline}</strong> {available.text}
+            <ReleaseLinks notes={available.releaseNotes} />
           </p>
           {update && (
             <button class="primary" onClick={update.run}>

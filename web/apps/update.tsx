@@ -4,7 +4,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AppMembers } from '../../src/model/apps.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
-import { planUpdate, updatableServices, type UpdateQuery, updateTexts } from '../../src/views/apps/update.ts';
+import {
+  planUpdate,
+  updatableServices,
+  type ReleaseNotes,
+  type UpdateQuery,
+  updateTexts,
+} from '../../src/views/apps/update.ts';
 import { valueOf } from '../../src/views/model/response.ts';
 import { useOnce } from '../live/once.ts';
 import { appPath } from '../paths.ts';
@@ -17,6 +23,16 @@ import { withCode } from '../ui/text.tsx';
 
 export const openUpdate = ({ app }: AppSubject): void =>
   openDialog(`Update ${app.name}`, () => <Update app={app} />);
+
+export const ReleaseLinks = ({ notes }: { readonly notes: readonly ReleaseNotes[] }): VNode => (
+  <span class="row">
+    {notes.map(({ service, url }) => (
+      <a key={url} href={url} title={url} target="_blank" rel="noreferrer">
+        Release notes{notes.length > 1 && ` of ${service}`}
+      </a>
+    ))}
+  </span>
+);
 
 function Update({ app }: { readonly app: AppMembers }): VNode {
   const [question, setQuestion] = useState<UpdateQuery>({ app: app.name });
@@ -55,7 +71,14 @@ function Findings({
   readonly onOther: () => void;
 }): VNode {
   const response = useOnce(() => planUpdate(client, name, question));
-  const { changes = [], reported = [], warnings, isCurrent, start } = valueOf(response) ?? {};
+  const {
+    changes = [],
+    reported = [],
+    releaseNotes = [],
+    warnings,
+    isCurrent,
+    start,
+  } = valueOf(response) ?? {};
   const other = (
     <p>
       <button type="button" onClick={onOther}>
@@ -65,6 +88,7 @@ function Findings({
   );
   const remarks = (
     <>
+      {releaseNotes.length > 0 && <ReleaseLinks notes={releaseNotes} />}
       <Warnings texts={warnings} />
       {reported.map(({ text, note }) => (
         <p key={text}>

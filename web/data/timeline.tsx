@@ -5,11 +5,12 @@ import type { Moment } from '../../src/model/volumes/history-schema.ts';
 import { firstEntryOf } from '../../src/model/volumes/moments.ts';
 import { keyOf, type Restorable, restoresOf } from '../../src/views/apps/restore.ts';
 import { asEntry, namesIn, versionText, whereOf } from '../../src/views/explain/history-text.ts';
+import { refOf } from '../../src/views/model/refs.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
+import { mayDo } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
-import { may } from '../session/session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { usePage } from '../ui/paging.tsx';
 import { Ago } from '../ui/text.tsx';
@@ -25,7 +26,8 @@ export function Timeline({
   readonly moments: readonly Moment[];
 }): VNode {
   const { rows, pager } = usePage(moments);
-  const mayRead = may('developer');
+  const refs = data.volumes.map(refOf);
+  const [mayRead, mayRestore] = [mayDo(refs, 'change'), mayDo(refs, 'place')];
   return (
     <>
       <ol class="list items moments">
@@ -62,13 +64,14 @@ export function Timeline({
               </div>
               {mayRead && (
                 <div class="row">
-                  {restoresOf(moment, { data, moments, world: store.world, nowMs: store.wallMs }).map(
-                    ({ label, outcome }) => (
-                      <button key={label} class="quiet" onClick={() => settle(outcome())}>
-                        {label}
-                      </button>
-                    ),
-                  )}
+                  {mayRestore &&
+                    restoresOf(moment, { data, moments, world: store.world, nowMs: store.wallMs }).map(
+                      ({ label, outcome }) => (
+                        <button key={label} class="quiet" onClick={() => settle(outcome())}>
+                          {label}
+                        </button>
+                      ),
+                    )}
                   <a class="button" href={filesPath(moment)}>
                     Browse
                   </a>

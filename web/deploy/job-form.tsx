@@ -10,6 +10,8 @@ import { appNamed, appNameOf } from '../../src/model/apps.ts';
 import { namePattern, nameRule } from '../../src/model/names.ts';
 import type { Service } from '../../src/model/objects.ts';
 import { argumentsOf, parseLine } from '../../src/project/other-tools/command-line.ts';
+import { refOf } from '../../src/views/model/refs.ts';
+import { mayDo } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { client, useSession } from '../session/session.ts';
 import { Form } from '../ui/form.tsx';
@@ -30,9 +32,9 @@ const basedOn = (service: Service | undefined): Pick<Fields, 'service' | 'variab
 /** `app`: offers only its services, and owns the job. */
 export function JobForm({ app }: { readonly app: string | undefined }): VNode {
   const isSecure = useSession().isLocked;
-  const services = [...store.world.services.values()].filter(
-    (one) => canBeCopied(one) && (app ?? appNameOf(one)) === appNameOf(one),
-  );
+  const services = [...store.world.services.values()]
+    .filter((one) => mayDo(refOf(one), 'change'))
+    .filter((one) => canBeCopied(one) && (app ?? appNameOf(one)) === appNameOf(one));
   const [form, setForm] = useState<Fields>(() => ({
     name: '',
     image: '',

@@ -3,12 +3,12 @@
 import type { Setting } from '../../src/model/objects.ts';
 import { pastedFormName } from '../../src/model/pasted-form.ts';
 import type { World } from '../../src/views/model/world.ts';
-import { may } from '../session/session.ts';
+import { mayDo } from '../actions/commands.ts';
 
 /** Undefined also for a user who may not read settings. */
 export function pastedSetting(world: World, app: string): Setting | undefined {
   const setting = world.settings.get(pastedFormName(app));
-  return setting?.metadata.owner === app && may('developer') ? setting : undefined;
+  return setting?.metadata.owner === app && mayDo({ kind: 'App', name: app }, 'change') ? setting : undefined;
 }
 
 export const hasPastedCompose = (world: World, app: string): boolean =>

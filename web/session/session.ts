@@ -88,6 +88,9 @@ export function useSession(): SessionFacts {
 /** Whether the user has at least this role. It only hides actions: the peers enforce roles. */
 export const may = (role: Role): boolean => state.value.kind === 'in' && includes(state.value.role, role);
 
+/** Whether the session may create tokens and invitations. A phone may not, and an insecure cluster has none. */
+export const mayGrant = (): boolean => may('admin') && ticket() !== undefined && !('limited' in state.value);
+
 /** Continues the session or the device of a cookie. Without one, the login view shows `problem`. */
 export async function resume(problem?: string): Promise<void> {
   try {

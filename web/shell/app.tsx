@@ -103,7 +103,8 @@ function Page({ section: id, name, subject, tab }: ReturnType<typeof parsePath>)
       </>
     );
   // The overview of all clusters also works while this one is away.
-  if (!store.world.listed && (id !== 'clusters' || subject !== undefined))
+  const isKnown = store.world.listed && (may('admin') || store.world.restrictions !== undefined);
+  if (!isKnown && (id !== 'clusters' || subject !== undefined))
     return (
       <p class="empty dim" aria-busy="true">
         Loading…

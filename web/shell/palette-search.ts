@@ -5,7 +5,7 @@ import { appNamesOf } from '../../src/model/apps.ts';
 import { objectKinds } from '../../src/model/kinds.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { objectNames, type Verb, verbs } from '../../src/views/model/verbs.ts';
-import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
+import { type Command, commandsFor, mayChange, mayDo } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { appPath, logsPath, pathOf } from '../paths.ts';
@@ -43,7 +43,9 @@ function allEntries(): readonly Entry[] {
     ...appNamesOf([...services.values(), ...objects.Job.values()]).map((name) =>
       link(name, 'App', appPath(name)),
     ),
-    ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', logsPath(name))),
+    ...[...services.keys()]
+      .filter((name) => mayDo({ kind: 'Service', name }, 'logs'))
+      .map((name) => link(`Logs ${name}`, 'Service', logsPath(name))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>
       commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${nameOf(ref)}`, run, hint: ref.kind })),
@@ -52,12 +54,11 @@ function allEntries(): readonly Entry[] {
 }
 
 /** `delete` and `promote` take objects of several kinds. */
-function targetKind({ words: [word] }: Verb, name: string | undefined): Ref['kind'] {
-  if (word === 'node') return 'Node';
-  if (word === 'peer') return 'Peer';
-  return (
-    objectNames(store.world).find(({ short, long }) => name === short || name === long)?.ref.kind ?? 'Service'
-  );
+function targetOf({ words: [word] }: Verb, name = ''): Ref {
+  if (word === 'node') return { kind: 'Node', name };
+  if (word === 'peer') return { kind: 'Peer', name };
+  const named = objectNames(store.world).find(({ short, long }) => name === short || name === long);
+  return named?.ref ?? { kind: 'Service', name };
 }
 
 export function search(text: string): readonly Entry[] {
@@ -75,7 +76,7 @@ export function search(text: string): readonly Entry[] {
   // A complete command line comes first: `cordon pi-1` must never pick "Uncordon pi-1" or "Cordon pi-10".
   const isComplete = found.length === 0 || entries.some(({ label }) => label === words[1]);
   if (verb === undefined || !isComplete || found.some(isExact)) return found;
-  if (!mayChange(targetKind(verb, words[1]))) return found;
+  if (!mayChange(targetOf(verb, words[1]))) return found;
   return [
     {
       label: line,

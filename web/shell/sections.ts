@@ -20,7 +20,7 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { setupCommands } from '../overview/setup/commands.tsx';
 import { sectionOf } from '../paths.ts';
-import { may } from '../session/session.ts';
+import { may, mayGrant, ticket } from '../session/session.ts';
 import { lazy } from '../ui/lazy.tsx';
 import type { About } from '../views/lists.tsx';
 import { Overview } from '../views/overview.tsx';
@@ -60,6 +60,9 @@ const Devices = lazy(async () => (await import('../session/devices.tsx')).Device
 const Deploy = lazy(async () => (await import('../deploy/deploy.tsx')).Deploy);
 const Apply = lazy(async () => (await import('../views/manifest.tsx')).Apply);
 
+/** Only a secure cluster stores secrets. */
+const isSecure = (): boolean => ticket() !== undefined;
+
 /** What the dashboard adds to the descriptor of a kind: graphics and forms. */
 const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Event: { View: Events, keys: ['5', '6'] },
@@ -68,7 +71,7 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Run: { View: list('Runs') },
   Node: {
     View: list('Nodes'),
-    command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) },
+    command: { label: 'Rebalance', role: 'admin', key: 'B', run: () => settle(rebalance(store.world)) },
   },
   Peer: { title: 'Cluster', View: Cluster },
   Cluster: { title: 'All clusters', View: Clusters, hasTab: () => store.clusterName !== undefined },
@@ -81,10 +84,10 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Channel: { command: setupCommands.channel },
   Route: { command: { label: 'New route', run: () => addRoute() } },
   Job: { command: { label: 'New job', run: () => addJob() } },
-  Certificate: { command: { label: 'New certificate', run: () => editCertificate() } },
+  Certificate: { command: { label: 'New certificate', run: () => editCertificate(), isPossible: isSecure } },
   Setting: { View: list('Settings'), command: { label: 'New setting', run: () => editSetting() } },
-  Secret: { command: { label: 'New secret', run: () => editSecret() } },
-  Token: { command: { label: 'New token', run: addToken } },
+  Secret: { command: { label: 'New secret', run: () => editSecret(), isPossible: isSecure } },
+  Token: { command: { label: 'New token', run: addToken, isPossible: mayGrant } },
 };
 
 function kindSection(kind: KindName): Section {
@@ -110,7 +113,7 @@ export const sections: readonly Section[] = [
     title: 'Devices',
     View: Devices,
     area: 'Settings',
-    command: { label: 'Invite a person', role: 'admin', run: inviteUser },
+    command: { label: 'Invite a person', role: 'admin', run: inviteUser, isPossible: mayGrant },
   },
   { id: 'queues', title: 'Queues', View: Queues, area: 'Jobs' },
   { id: 'top', title: 'Usage', View: list('Top'), area: 'Apps' },
@@ -125,4 +128,4 @@ export const sectionsIn = (area: Area): readonly Section[] =>
   sections.filter((one) => one.area === area && mayOpen(one) && one.hasTab?.() !== false);
 
 export const commandsOf = ({ command, role = 'developer' }: Section): readonly Command[] =>
-  command !== undefined && may(command.role ?? role) ? [command] : [];
+  command !== undefined && may(command.role ?? role) && command.isPossible?.() !== false ? [command] : [];

@@ -1,6 +1,7 @@
 // The kept revisions of a service, each with its differences from the one before.
 
 import type { VNode } from 'preact';
+import { anonymousActor } from '../../src/model/actors.ts';
 import { isRaw } from '../../src/model/documents/raw.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { shortCommit } from '../../src/views/commit-text.ts';
@@ -9,10 +10,11 @@ import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';
 import { printable } from '../../src/views/text.ts';
+import { mayDo } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
-import { client, may } from '../session/session.ts';
+import { client } from '../session/session.ts';
 import { Empty } from '../ui/parts.tsx';
 import { Badge, Code, Time } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
@@ -31,14 +33,15 @@ export function History({ subject: { name } }: About): VNode {
               <h2>Revision {one.revision}</h2>
               <Badge text={one.result} tone={resultTones[one.result]} />
               <span class="dim">
-                <Time at={one.time} /> by {printable(one.actor)}
+                <Time at={one.time} />
+                {one.actor !== anonymousActor && ` by ${printable(one.actor)}`}
                 {one.repeats !== undefined && `, back to revision ${one.repeats}`}
               </span>
             </div>
             {one.revision === service?.status.revision ? (
               <Badge text="current" tone="accent" />
             ) : (
-              may('developer') && (
+              mayDo({ kind: 'Service', name }, 'change') && (
                 <button onClick={() => settle(undo(store.world, name, one.revision))}>
                   Undo to revision {one.revision}
                 </button>

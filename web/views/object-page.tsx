@@ -4,16 +4,15 @@ import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { appNameOf } from '../../src/model/apps.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
-import type { Role } from '../../src/model/security/roles.ts';
+import type { Ability } from '../../src/protocol/api/restrictions.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { type Ref, refText } from '../../src/views/model/refs.ts';
+import { type Ref, refOf, refText } from '../../src/views/model/refs.ts';
 import { itemOf, objectOf } from '../../src/views/model/world.ts';
 import { yamlLines } from '../../src/views/model/yaml-text.ts';
-import { commandsFor } from '../actions/commands.ts';
+import { commandsFor, mayDo } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { ServiceLinks } from '../overview/links.tsx';
 import { appPath, logsPath, pathOf } from '../paths.ts';
-import { may } from '../session/session.ts';
 import { Logs, Terminal } from '../shell/on-demand.ts';
 import { lazy } from '../ui/lazy.tsx';
 import { Empty } from '../ui/parts.tsx';
@@ -34,7 +33,7 @@ interface Pane {
   readonly id: string;
   readonly title: string;
   readonly parts: readonly FunctionComponent<About>[];
-  readonly role?: Role;
+  readonly ability?: Ability;
 }
 
 interface Tab {
@@ -73,8 +72,8 @@ function Exec({ subject }: About): VNode {
 }
 
 const events: Pane = { id: 'events', title: 'Events', parts: [Events] };
-const exec: Pane = { id: 'exec', title: 'Terminal', parts: [Exec], role: 'developer' };
-const logs: Pane = { id: 'logs', title: 'Logs', parts: [LogsOf] };
+const exec: Pane = { id: 'exec', title: 'Terminal', parts: [Exec], ability: 'change' };
+const logs: Pane = { id: 'logs', title: 'Logs', parts: [LogsOf], ability: 'logs' };
 const manifest: Pane = { id: 'manifest', title: 'orion.yaml', parts: [Manifest] };
 const plan: Pane = { id: 'plan', title: 'If it fails', parts: [Plan] };
 const revisions: Pane = { id: 'history', title: 'Revisions', parts: [History] };
@@ -123,7 +122,7 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
 
 /** The logs of a replica are on the page of its service. */
 const logsElsewhere = (object: OrionObject | undefined): readonly TabLink[] =>
-  object?.kind === 'Assignment'
+  object?.kind === 'Assignment' && mayDo(refOf(object), 'logs')
     ? [{ title: 'Logs', href: logsPath(object.spec.service, object.spec.index) }]
     : [];
 
@@ -145,9 +144,10 @@ export function ObjectPage({ subject, tab }: About & { readonly tab: string }): 
   const owner = object && kindView(object.kind).owner?.(object, store.world);
   const state = object && kindView(object.kind).state?.(object, store.world);
   const alias = object && kindView(object.kind).alias?.(object);
-  const tabs = tabsByKind[subject.kind] ?? usualTabs;
+  const mayOpen = ({ ability }: Pane): boolean => ability === undefined || mayDo(subject, ability);
+  const tabs = (tabsByKind[subject.kind] ?? usualTabs).filter((one) => mayOpen(one.panes[0]));
   const current = tabs.find(({ panes }) => panes.some(({ id }) => id === tab));
-  const panes = current?.panes.filter(({ role }) => may(role ?? 'readonly')) ?? [];
+  const panes = current?.panes.filter(mayOpen) ?? [];
   const parts = panes.find(({ id }) => id === tab)?.parts;
   const links = tabs.map((one): TabLink => ({
     title: one.title,

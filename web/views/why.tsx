@@ -12,6 +12,7 @@ import { stateTones } from '../../src/views/model/states.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { objectOf } from '../../src/views/model/world.ts';
 import { printable } from '../../src/views/text.ts';
+import { mayDo } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -78,7 +79,7 @@ function Cause({ state, needsAttention, cause, where, output, next, log, notes }
               <strong>Next:</strong> {withCode(next)}
             </p>
           )}
-          {log && (
+          {log && mayDo(logSubjectOf(log.source), 'logs') && (
             <a href={pathOf(logSubjectOf(log.source), 'logs') + (log.isPrevious ? '?log=previous' : '')}>
               Full output
             </a>

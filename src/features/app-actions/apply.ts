@@ -6,6 +6,7 @@ import type { Service } from '../../model/objects.ts';
 import { pastedFormName } from '../../model/pasted-form.ts';
 import { isEjecting } from '../../model/services/compose-names.ts';
 import { isCompleted } from '../../model/services/replica.ts';
+import { planUndo } from '../../model/services/undo-plan.ts';
 import { startsAgain } from '../../server/state/apply/ended-services.ts';
 import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
@@ -18,7 +19,6 @@ import type { Applier, FeatureState, SectionApplier } from '../../server/state/f
 import type { Overlay } from '../../server/state/overlay.ts';
 import { protectApp } from './apply-protect.ts';
 import type { AppCommand } from './schema.ts';
-import { planUndo } from './state/undo-plan.ts';
 
 const allServices: Rule<AppCommand> = ({ name }, privileges) =>
   privileges.protectionOfNamed(

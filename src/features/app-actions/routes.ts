@@ -2,6 +2,7 @@
 
 import type { FastifyReply } from 'fastify';
 import { appNamed } from '../../model/apps.ts';
+import { planUndo } from '../../model/services/undo-plan.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import type { BodyName } from '../../protocol/api/request-bodies.ts';
 import { sendJson } from '../../server/api/context.ts';
@@ -18,7 +19,6 @@ import { originOf, submit } from '../../server/api/submit.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import { assertDataFits } from '../../server/state/undo-choice.ts';
 import type { AppCommand } from './schema.ts';
-import { planUndo } from './state/undo-plan.ts';
 import { assertLastChange, undoWarnings } from './undo-gaps.ts';
 
 const common = {

@@ -4,9 +4,9 @@ import { OrionError } from '../../lib/errors.ts';
 import { type AppMembers, membersOf } from '../../model/apps.ts';
 import type { ObjectChange } from '../../model/command.ts';
 import type { OperationRow } from '../../model/records.ts';
+import { appRevisionBefore, type UndoPlan } from '../../model/services/undo-plan.ts';
 import type { View } from '../../server/state/view.ts';
 import { appActionLimits } from './limits.ts';
-import { appRevisionBefore, type UndoPlan } from './state/undo-plan.ts';
 
 /** A sentence for each part of the app that `plan` leaves as it is. */
 export function undoWarnings(view: View, app: AppMembers, plan: UndoPlan): readonly string[] {

@@ -8,6 +8,7 @@ import type { ApplyResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
 import { afterUpdate } from '../../model/services/replaced-images.ts';
+import { appRevisionBefore } from '../../model/services/undo-plan.ts';
 import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -18,7 +19,6 @@ import { stopService } from '../../server/state/apply/stopping.ts';
 import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { appRevisionBefore } from '../app-actions/state/undo-plan.ts';
 import { repeatEdits } from './apply-edits.ts';
 import { patchActiveUpdate, servicesInUpdate, patchUpdateStatus } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
@@ -184,6 +184,10 @@ function rollBackImages(overlay: Overlay, app: AppMembers): ApplyResult | undefi
     if (revision === undefined) continue;
     const result = undoService(overlay, { kind: 'service.undo', name: service.metadata.name, revision });
     if (result.kind === 'refused') return result;
+    // The leader takes this step. Unless an update has failed, it does so for the user who asked for the undo.
+    const [run, row] = [activeUpdate(service), overlay.revisionsOf(service.metadata.name).at(-1)];
+    if (overlay.level >= 6 && run !== undefined && run.failure === undefined && row !== undefined)
+      overlay.putRevision({ ...row, actor: run.actor });
   }
   repeatEdits(overlay, services);
   return undefined;

@@ -119,12 +119,14 @@ export class RegistryChecks {
       seen: seen?.digest,
       architectures: [...new Set(nodes.flatMap((one) => view.nodes.get(one)?.status.arch ?? []))],
       dates: seen?.dates ?? {},
+      ...(view.level >= 6 && seen?.releaseNotes === undefined && { wantsNotes: true as const }),
     };
     const replica = withSecrets(node, imageReplicaOf(view, row, metadata.uid));
     const { found: response, error = `${node} does not respond` } =
       (await agents.call(node, checkRegistry, { replica, question })) ?? {};
     if (response === undefined) return { problem: error };
-    const found = { ...response, isCurrent: response.isCurrent ?? seen?.isCurrent === true };
+    const isCurrent = response.isCurrent ?? seen?.isCurrent === true;
+    const found = { releaseNotes: seen?.releaseNotes, ...response, isCurrent };
     this.#seen.set(row, { ...this.#seen.get(row), [purpose]: found });
     return { found };
   }

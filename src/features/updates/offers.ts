@@ -103,7 +103,7 @@ function offer(
   rows: Rows,
   group: VersionGroup,
   service: Service,
-  { tag, digest }: FoundImage,
+  { tag, digest, releaseNotes }: FoundImage,
 ): Finding['available'] {
   const { name, version } = parseImageName(service.spec.image ?? '');
   const [running] = currentRevision(rows, service)?.image?.digests ?? [];
@@ -112,7 +112,12 @@ function offer(
     whyTagStays(rows, service, tag) ??
     whyJobStays(rows, service, tag) ??
     whyNotAutomatic(rows, group, service, tag);
-  return { image: `${name}:${tag}@${digest}`, current, ...(obstacle && { obstacle }) };
+  return {
+    image: `${name}:${tag}@${digest}`,
+    current,
+    ...(obstacle && { obstacle }),
+    ...(releaseNotes && { releaseNotes }),
+  };
 }
 
 function whyJobStays(rows: Rows, service: Service, tag: string): string | undefined {
@@ -141,12 +146,16 @@ function higherVersion(
   rows: Rows,
   group: VersionGroup,
   service: Service,
-  { higher, unsearched }: FoundImage,
+  { higher, unsearched, releaseNotes }: FoundImage,
 ): Finding['higher'] {
   const tag = unsearched === undefined ? higher : service.status.update?.higher?.tag;
   return tag === undefined
     ? undefined
-    : { tag, note: `it has no range of tags; ${hintFor(rows, { group, service, tag })}` };
+    : {
+        tag,
+        note: `it has no range of tags; ${hintFor(rows, { group, service, tag })}`,
+        ...(releaseNotes && { releaseNotes }),
+      };
 }
 
 interface TagChange {

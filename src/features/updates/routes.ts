@@ -3,6 +3,7 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { AppMembers } from '../../model/apps.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
+import { appRevisionBefore, planUndo, type UndoPlan } from '../../model/services/undo-plan.ts';
 import { listUpdates } from '../../model/services/updates.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { sendJson } from '../../server/api/context.ts';
@@ -17,7 +18,6 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { rowsOf } from '../../server/state/rows.ts';
-import { appRevisionBefore, planUndo, type UndoPlan } from '../app-actions/state/undo-plan.ts';
 import { assertLastChange, undoWarnings } from '../app-actions/undo-gaps.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';

@@ -24,6 +24,7 @@ import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced } from '../../model/preconditions.ts';
 import {
   exactImageSchema,
+  releaseNotesSchema,
   type UpdateResult,
   type UpdateRun,
   type UpdateStatus,
@@ -55,6 +56,7 @@ const listedSchema = z.strictObject({
   current: z.string().describe('The image that it runs, as NAME:TAG@DIGEST.'),
   available: z.string().describe('The newer one, in the same form.'),
   note: z.string().optional().describe('Why it is not applied automatically, or cannot be applied.'),
+  releaseNotes: releaseNotesSchema.optional(),
 });
 
 const checkedSchema = z.strictObject({

@@ -347,7 +347,8 @@ function commit(
     });
   }
   if (app !== undefined) mountConvertedVolumes(overlay, app, originalsOf(overlay, running, command));
-  changeVersion(overlay, versionChangesOf(volumes), to);
+  const actor = volumes.map(({ status }) => status.operation?.version?.actor).find(Boolean);
+  changeVersion(overlay, versionChangesOf(volumes), to, actor);
   resumeApp(overlay, { kind: 'volumes', volumes, node: to });
   return { kind: 'done' };
 }

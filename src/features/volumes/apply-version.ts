@@ -68,6 +68,7 @@ export function planVersionChanges(overlay: Overlay, name: string, changes: read
   const version = {
     changes,
     needsAdmin: needsAdmin(changes, overlay),
+    ...(overlay.level >= 6 && { actor: overlay.actor }),
   };
   const operation = { ...volume.status.operation, version };
   overlay.put('volume', { ...volume, status: { ...volume.status, operation } });
@@ -195,12 +196,17 @@ function specAfterChange(
   });
 }
 
-/** Requires that {@link problemWithVersion} has found none. `node` has the restored data. */
-export function changeVersion(overlay: Overlay, changes: readonly VersionChange[], node: string): void {
+/** Requires that {@link problemWithVersion} has found none. `node` has the restored data, which `actor` has asked for. */
+export function changeVersion(
+  overlay: Overlay,
+  changes: readonly VersionChange[],
+  node: string,
+  actor = overlay.actor,
+): void {
   for (const change of changes) {
     const member = memberOf(change, overlay);
     if (member?.kind === 'Job') changeJob(overlay, member, change);
-    else if (member !== undefined) changeService(overlay, member, change, node);
+    else if (member !== undefined) changeService(overlay, member, change, { node, actor });
   }
 }
 
@@ -209,7 +215,12 @@ function changeJob(overlay: Overlay, job: Job, { program, commit }: VersionChang
   applyJob(overlay, appNameOf(job), { name, labels, spec: withProgram(job.spec, program) }, commit);
 }
 
-function changeService(overlay: Overlay, service: Service, change: VersionChange, node: string): void {
+function changeService(
+  overlay: Overlay,
+  service: Service,
+  change: VersionChange,
+  { node, actor }: Readonly<Record<'node' | 'actor', string>>,
+): void {
   const spec = specAfterChange(overlay, service, change);
   if ('kind' in spec) return;
   const { image, pushed, kept, commit } = change;
@@ -227,5 +238,5 @@ function changeService(overlay: Overlay, service: Service, change: VersionChange
   );
   const row = currentOf(overlay, { ...service, status: { ...service.status, revision } });
   // The restore has kept the data that it replaces.
-  if (row !== undefined) overlay.putRevision({ ...row, keptOn: [node] });
+  if (row !== undefined) overlay.putRevision({ ...row, actor, keptOn: [node] });
 }

@@ -54,6 +54,7 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     hint: 'move',
     description: 'move it and its services to another node',
     role: 'developer',
+    ability: 'place',
     label: (one, world) => (isUp(one, world) ? 'Move' : undefined),
     run: onOne(move),
   },
@@ -62,11 +63,15 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     hint: 'failover',
     description: 'continue from its mirror or copy when its node or disk is lost',
     role: 'developer',
+    ability: 'place',
     label: (one) => (hasOutage(one) ? 'Fail over' : undefined),
     urgentHint: (one) => (hasOutage(one) ? 'failover' : undefined),
     run: onOne(failover),
   },
-  deleteAction('Volume', () => 'its data and its copies are lost permanently'),
+  {
+    ...deleteAction('Volume', () => 'its data and its copies are lost permanently'),
+    label: ({ status }) => (status.usedBy.length === 0 ? 'Delete' : undefined),
+  },
 ];
 
 function move(volume: Volume, world: World): Outcome {

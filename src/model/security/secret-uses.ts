@@ -1,11 +1,21 @@
 // Every reference to a secret, as one type. The role check, the check that a secret is in use, and the delivery derive from it.
 //
 // U1. Peers decrypt or pass on a secret only for a `SecretUse`, and only this file creates one.
-// U2. A function here that takes a stored object also belongs in the table of src/server/state/secret-users.ts.
+// U2. A function here that takes a stored object also belongs in the table `usesByKind`.
 // U3. Only the purposes `certificate` and `files` reach keys of the cluster itself (own-secrets.ts), each those with its own prefix.
 
 import { secretsIn } from '../channels.ts';
-import type { BackupTarget, Channel, JobSpec, Route, ServiceSpec, Workload } from '../objects.ts';
+import type { ObjectKind } from '../kinds.ts';
+import type {
+  BackupTarget,
+  Channel,
+  JobSpec,
+  ObjectOf,
+  OrionObject,
+  Route,
+  ServiceSpec,
+  Workload,
+} from '../objects.ts';
 import { partsOf } from '../services/reference-parts.ts';
 import { certificateSecret, fileKeySecret } from './own-secrets.ts';
 
@@ -135,3 +145,45 @@ export const workloadUses = ({ usedSecrets }: Pick<Workload, 'usedSecrets'>): re
   Object.entries(usedSecrets?.versions ?? {}).map(([secret, version]) =>
     Object.assign(use('program', '', secret), { version }),
   );
+
+type Uses<Row> = (row: Row) => readonly (SecretUse | undefined)[];
+
+/** A new kind does not compile until it is listed. */
+const usesByKind: { readonly [Kind in ObjectKind]: Uses<ObjectOf[Kind]> | 'none' } = {
+  Service: ({ spec }) => programUses(spec),
+  Job: ({ spec }) => jobUses(spec),
+  Route: ({ spec }) => [routeUse(spec)],
+  Certificate: ({ metadata }) => [certificateUse(metadata.name)],
+  BackupTarget: ({ spec }) => targetUses(spec),
+  Repository: ({ spec }) => [repositoryUse(spec)],
+  Channel: ({ spec }) => channelUses(spec),
+  // A replica keeps running with the versions that it has, so it does not keep a secret from being deleted.
+  Assignment: 'none',
+  Address: 'none',
+  Alert: 'none',
+  Backup: 'none',
+  Cluster: 'none',
+  Event: 'none',
+  Hub: 'none',
+  Image: 'none',
+  ModelUsage: 'none',
+  Node: 'none',
+  Plugin: 'none',
+  Release: 'none',
+  Run: 'none',
+  Secret: 'none',
+  // Only peers can parse the settings of the cluster (src/server/state/secret-users.ts).
+  Setting: 'none',
+  Silence: 'none',
+  Token: 'none',
+  Upgrade: 'none',
+  Volume: 'none',
+};
+
+export const canUseSecrets = (kind: ObjectKind): boolean => usesByKind[kind] !== 'none';
+
+/** Empty for a setting. */
+export function secretUsesIn(object: OrionObject): readonly SecretUse[] {
+  const uses = usesByKind[object.kind] as Uses<OrionObject> | 'none';
+  return uses === 'none' ? [] : uses(object).filter((one) => one !== undefined);
+}

@@ -12,6 +12,7 @@ export function listHigherVersions(services: Iterable<Service>): readonly Listed
     if (higher === undefined || one.spec.update?.mode === 'off') return [];
     const current = one.spec.image ?? '';
     const available = `${parseImageName(current).name}:${higher.tag}`;
-    return { service: one.metadata.name, app: appNameOf(one), current, available, note: higher.note };
+    const { note, releaseNotes } = higher;
+    return { service: one.metadata.name, app: appNameOf(one), current, available, note, releaseNotes };
   });
 }

@@ -48,6 +48,12 @@ export const exactImageSchema = z
   .max(512)
   .regex(/^[^@\s]+:\w[\w.-]{0,127}@sha(256|512):[\da-f]{64,128}$/, 'expected NAME:TAG@DIGEST');
 
+export const releaseNotesSchema = z
+  .string()
+  .max(300)
+  .regex(/^https?:\/\/[!-~]+$/)
+  .describe('The page with its release notes, by the labels of the image.');
+
 const runSchema = z.strictObject({
   id: z.string().describe('The same for all services of the app. `result` has it afterwards.'),
   step: z
@@ -96,6 +102,7 @@ export const updateStatusSchema = z.strictObject({
       current: z.string().describe('The image that it runs, in the same form.'),
       since: timestampSchema.describe('When it was found.'),
       obstacle: z.string().optional().describe('Why it is only reported.'),
+      releaseNotes: releaseNotesSchema.optional(),
     })
     .optional()
     .describe('Present while its registry has a newer image.'),
@@ -103,6 +110,7 @@ export const updateStatusSchema = z.strictObject({
     .strictObject({
       tag: z.string().describe('Its tag.'),
       note: z.string().describe('Why it is only reported, with a hint.'),
+      releaseNotes: releaseNotesSchema.optional(),
       since: timestampSchema.describe('When it was found.'),
     })
     .optional()

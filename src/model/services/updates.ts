@@ -40,15 +40,17 @@ export interface ListedUpdate {
   readonly available: string;
   /** Why it is not applied automatically, or cannot be applied. */
   readonly note?: string | undefined;
+  /** A URL. */
+  readonly releaseNotes?: string | undefined;
 }
 
 export function listUpdates(services: Iterable<Service>): readonly ListedUpdate[] {
   return [...services].flatMap((one): ListedUpdate | [] => {
     const { available, rejected } = one.status.update ?? {};
     if (available === undefined || one.spec.update?.mode === 'off') return [];
-    const { current, image, obstacle } = available;
+    const { current, image, obstacle, releaseNotes } = available;
     const note = rejected === image ? 'it has failed its trial' : obstacle;
-    return { service: one.metadata.name, app: appNameOf(one), current, available: image, note };
+    return { service: one.metadata.name, app: appNameOf(one), current, available: image, note, releaseNotes };
   });
 }
 

@@ -208,6 +208,7 @@ export const operationSchema = z.strictObject({
         .readonly()
         .describe('The services and jobs that change with the commit. Their other fields are internal.'),
       needsAdmin: z.boolean().describe('A developer could not have applied them when the restore began.'),
+      actor: z.string().optional().describe('The caller that requested the restore.'),
     })
     .optional()
     .describe('On one volume of a restore that also restores the version of the data.'),

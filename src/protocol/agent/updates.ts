@@ -1,6 +1,7 @@
 // The calls with which the leader finds, tries and prepares updates (src/features/updates/).
 
 import { z } from 'zod';
+import { releaseNotesSchema } from '../../model/services/update-schema.ts';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
 import { assignedSchema } from './assigned-schema.ts';
@@ -38,6 +39,8 @@ const questionSchema = z.strictObject({
   architectures: z.array(z.string()),
   /** Those of the last response. */
   dates: datesSchema.optional(),
+  /** Asks for `releaseNotes` if there is a newer image. That counts as a pull. */
+  wantsNotes: z.literal(true).optional(),
 });
 
 const foundSchema = z.strictObject({
@@ -51,6 +54,8 @@ const foundSchema = z.strictObject({
   unsearched: messageSchema,
   /** A higher tag that was passed over, because its image is too old. */
   stray: tagSchema.optional(),
+  /** Null if the labels of the newer image name none. Absent if they were not read. */
+  releaseNotes: releaseNotesSchema.nullable().optional(),
   dates: datesSchema.optional(),
 });
 

@@ -38,6 +38,7 @@ import { auditResponseSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
 import { rebalanceResponseSchema } from './rebalance.ts';
 import { type BodyName, bodySchemas } from './request-bodies.ts';
+import { restrictionsSchema } from './restrictions.ts';
 import {
   deviceListSchema,
   invitationLinkSchema,
@@ -90,6 +91,7 @@ const responseSchemas = {
   AuditAnswer: auditResponseSchema,
   Problem: problemSchema,
   NewToken: newTokenSchema,
+  Restrictions: restrictionsSchema,
   WhoAmI: whoAmISchema,
   SessionAnswer: sessionResponseSchema,
   LoginLink: loginLinkSchema,

@@ -48,6 +48,10 @@ export const sessionResponseSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('Another session made its login link. It ends with that session, and cannot make links.'),
+  limited: z
+    .literal(true)
+    .optional()
+    .describe('It is from a QR code or single sign-on, and cannot give access.'),
   rememberable: z.literal(true).optional().describe('The browser is not remembered, and may ask to be.'),
   invited: z.literal(true).optional().describe('After a logout, the user needs a new invitation.'),
 });

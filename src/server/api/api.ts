@@ -50,6 +50,7 @@ import { operationRoutes } from './resources/operations.ts';
 import { pauseRoutes } from './resources/pause.ts';
 import { readRoutes, snapshotHandler } from './resources/reading.ts';
 import { redactedView } from './resources/redacted-view.ts';
+import { restrictionRoutes } from './resources/restrictions.ts';
 import { secretRoutes } from './resources/secrets.ts';
 import { securityRoutes } from './resources/security.ts';
 import { serviceRoutes } from './resources/services.ts';
@@ -222,6 +223,7 @@ const createCoreRoutes = (): readonly Handler[] => [
   ...settingRoutes,
   ...secretRoutes,
   ...tokenRoutes,
+  ...restrictionRoutes,
   ...nodeRoutes,
   ...applyRoutes,
   ...operationRoutes,

@@ -27,7 +27,7 @@ const job = (name: string | undefined, privileges: Privileges): Reason | undefin
   name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);
 
 /** The success of a run starts its followers later, so it does not matter whether they are active now. */
-const replacesRun: Rule<Named> = ({ name }, privileges) => {
+export const replacesRun: Rule<Named> = ({ name }, privileges) => {
   const row = privileges.rows.get('job', name);
   return firstOf(row === undefined ? [] : privileges.startedWith(row), (one) =>
     overlapOf(one.spec) === 'replace' && (one !== row || one.status.active > 0)

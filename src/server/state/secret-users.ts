@@ -2,36 +2,29 @@
 
 import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
 import { appNameOf } from '../../model/apps.ts';
-import { kinds, type ObjectKind, objectKinds } from '../../model/kinds.ts';
+import { kinds, objectKinds } from '../../model/kinds.ts';
 import { dnsSetting, validZones } from '../../model/network/dns-zones.ts';
-import type { ObjectOf, Setting } from '../../model/objects.ts';
+import type { Setting } from '../../model/objects.ts';
 import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { oidcOptionsOf, oidcSetting } from '../../model/security/oidc-options.ts';
 import { isOwnName } from '../../model/security/own-secrets.ts';
 import {
   assistantUse,
-  certificateUse,
-  channelUses,
+  canUseSecrets,
   isReserving,
-  jobUses,
   oidcUse,
   otelUse,
-  programUses,
-  repositoryUse,
-  routeUse,
   type SecretUse,
   secretPurposes,
-  targetUses,
+  secretUsesIn,
   zoneUse,
 } from '../../model/security/secret-uses.ts';
 import { oidcOptionsIn } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import type { Rows } from './rows.ts';
 
-type Uses<Row> = (row: Row) => readonly (SecretUse | undefined)[];
-
-function settingUses(setting: Setting): ReturnType<Uses<Setting>> {
+function settingUses(setting: Setting): readonly (SecretUse | undefined)[] {
   const { name } = setting.metadata;
   if (name === otelSetting) return [otelUse(otelOptionsOf(setting)?.secret)];
   if (name === aiSetting) return [assistantUse(aiOptionsOf(setting)?.secret)];
@@ -40,44 +33,16 @@ function settingUses(setting: Setting): ReturnType<Uses<Setting>> {
   return validZones(setting.spec.data).map((zone) => ('secret' in zone ? zoneUse(zone.secret) : undefined));
 }
 
-/** A new kind does not compile until it is listed. */
-const usesByKind: { readonly [Kind in ObjectKind]: Uses<ObjectOf[Kind]> | 'none' } = {
-  Service: ({ spec }) => programUses(spec),
-  Job: ({ spec }) => jobUses(spec),
-  Route: ({ spec }) => [routeUse(spec)],
-  Certificate: ({ metadata }) => [certificateUse(metadata.name)],
-  Setting: settingUses,
-  BackupTarget: ({ spec }) => targetUses(spec),
-  Repository: ({ spec }) => [repositoryUse(spec)],
-  Channel: ({ spec }) => channelUses(spec),
-  // A replica keeps running with the versions that it has, so it does not keep a secret from being deleted.
-  Assignment: 'none',
-  Address: 'none',
-  Alert: 'none',
-  Backup: 'none',
-  Cluster: 'none',
-  Event: 'none',
-  Hub: 'none',
-  Image: 'none',
-  ModelUsage: 'none',
-  Node: 'none',
-  Plugin: 'none',
-  Release: 'none',
-  Run: 'none',
-  Secret: 'none',
-  Silence: 'none',
-  Token: 'none',
-  Upgrade: 'none',
-  Volume: 'none',
-};
+const hasUses = (kind: ObjectRow['kind']): boolean => kind === 'Setting' || canUseSecrets(kind);
 
 /** Rows never change. */
 const known = new WeakMap<ObjectRow, readonly SecretUse[]>();
 
 export function secretUsesOf(row: ObjectRow | undefined): readonly SecretUse[] {
-  const uses = row && (usesByKind[row.kind] as Uses<ObjectRow> | 'none');
-  if (row === undefined || typeof uses !== 'function') return [];
-  const found = known.get(row) ?? uses(row).filter((one) => one !== undefined);
+  if (row === undefined || !hasUses(row.kind)) return [];
+  const found =
+    known.get(row) ??
+    (row.kind === 'Setting' ? settingUses(row).filter((one) => one !== undefined) : secretUsesIn(row));
   known.set(row, found);
   return found;
 }
@@ -95,7 +60,7 @@ export const secretUsersIn = (
   isWanted: (use: SecretUse, row: ObjectRow) => boolean,
 ): SecretUser[] =>
   objectKinds
-    .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
+    .flatMap((kind): readonly ObjectRow[] => (hasUses(kind) ? rows.all(kinds[kind].table) : []))
     .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use, row) ? { row, use } : [])))
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 

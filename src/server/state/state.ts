@@ -11,6 +11,7 @@
 
 import { assert, present, unreachable } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { anonymousActor, automaticActor } from '../../model/actors.ts';
 import {
   type ApplyResult,
   type Command,
@@ -296,7 +297,8 @@ export class State implements View {
     run = runCommand,
   ): { result: ApplyResult; sealed: Sealed } {
     try {
-      const { actor = 'anonymous', timeZone } = command.origin ?? {};
+      const unnamed = this.level >= 6 ? automaticActor : anonymousActor;
+      const { actor = unnamed, timeZone } = command.origin ?? {};
       const overlay = new Overlay(this.#contents, entry, {
         clusterId: this.#clusterId,
         actor,

@@ -14,8 +14,10 @@ import { oneVolumePerGroup } from '../../model/volumes/app-volumes.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import { namesText } from '../explain/loss.ts';
+import { raisedRole } from '../model/needed-role.ts';
 import { type Option, type Outcome, say } from '../model/outcome.ts';
 import { ask, choose, deleteKey, line, send, write } from '../model/questions.ts';
+import { refOf } from '../model/refs.ts';
 import { replicaName } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { leftOutNames } from './left-out.ts';
@@ -207,7 +209,16 @@ export const appActions: readonly AppAction[] = [
   },
 ];
 
-export const roleOf = ({ role }: AppAction, subject: AppSubject): Role => role?.(subject) ?? 'developer';
+/** The actions that start or move the app. */
+const placing = new Set(['failover', 'start', 'move']);
+
+export function roleOf({ name, role }: AppAction, subject: AppSubject): Role {
+  const usual = role?.(subject) ?? 'developer';
+  if (usual !== 'developer') return usual;
+  const { app, volumes, world } = subject;
+  const refs = [{ kind: 'App', name: app.name } as const, ...volumes.map(refOf)];
+  return raisedRole(world, refs, placing.has(name) ? 'place' : 'change') ?? usual;
+}
 
 function confirmed(
   verb: string,

@@ -30,7 +30,7 @@ import { rehearsalHead, rehearsalTones } from './rehearsal.ts';
 import { type AppSubject, isUncopied } from './subject.ts';
 import { survivalLine } from './survival-line.ts';
 import { survivalTone, survivalVerdict } from './survival.ts';
-import { changeText } from './update.ts';
+import { changeText, type ReleaseNotes, releaseNotesOf } from './update.ts';
 
 /** Those of `all` that concern the app. A cause keeps only its effects on the app. */
 export function problemsOfApp(
@@ -221,7 +221,12 @@ interface UpdateFacts {
   readonly failedChecks: readonly string[];
   /** `isHigher`: a version that is only reported. */
   readonly available:
-    | { readonly isHigher: boolean; readonly headline: string; readonly text: string }
+    | {
+        readonly isHigher: boolean;
+        readonly headline: string;
+        readonly text: string;
+        readonly releaseNotes: readonly ReleaseNotes[];
+      }
     | undefined;
 }
 
@@ -236,6 +241,7 @@ export function updateFactsOf({ app: { services }, nowMs }: AppSubject): UpdateF
     isHigher,
     headline: isHigher ? 'There is a higher version.' : 'An update is available.',
     text: found.map((one) => `${one.service}: ${changeText(one)}`).join(', '),
+    releaseNotes: releaseNotesOf(found),
   };
   return {
     result: result && recentResult(result, nowMs),

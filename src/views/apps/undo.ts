@@ -8,6 +8,7 @@ import { write } from '../model/questions.ts';
 import { ageOf } from '../text.ts';
 import { timeText } from '../time.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
+import { readUndoObstacle } from './history.ts';
 import type { AppSubject } from './subject.ts';
 import { keptDataText } from './undo-goal.ts';
 
@@ -21,6 +22,7 @@ export interface UndoWay {
 export interface UndoPlan {
   readonly summary: string | undefined;
   readonly warnings: readonly string[];
+  /** Empty if there is nothing to undo. */
   readonly ways: readonly UndoWay[];
 }
 
@@ -45,6 +47,8 @@ export async function planUndo(
     ),
   });
   if ('error' in response) {
+    const obstacle = wanted === undefined ? await readUndoObstacle(client, app) : undefined;
+    if (obstacle !== undefined) return { summary: obstacle, warnings: [], ways: [] };
     if (!hasData) throw new Error(response.error);
     return { summary: undefined, warnings: [response.error], ways: [versionOnly(wanted)] };
   }
@@ -60,7 +64,7 @@ export async function planUndo(
     ),
   });
   return {
-    summary: `This returns ${services.join(', ')} to the earlier version.`,
+    summary: `This returns ${services.join(', ')} to the version of revision ${revision}.`,
     warnings: warnings.map((text) => names.inText(text)),
     ways: [...(time === undefined ? [] : [withData(time)]), versionOnly(revision)],
   };

@@ -9,10 +9,19 @@ import { printable } from '../text.ts';
 
 export type UpdateQuery = Parameters<OrionClient['checkUpdates']>[0];
 
+export type ReleaseNotes = Readonly<Record<'service' | 'url', string>>;
+
+/** Each page once, with the first service that it is about. */
+export const releaseNotesOf = (updates: readonly ListedUpdate[]): readonly ReleaseNotes[] =>
+  updates
+    .flatMap(({ service, releaseNotes: url }) => (url === undefined ? [] : { service, url }))
+    .filter(({ url }, at, all) => all.findIndex((one) => one.url === url) === at);
+
 export interface UpdatePlan {
   readonly changes: readonly Readonly<Record<'service' | 'text', string>>[];
   /** Higher versions that are only reported, with the reason. */
   readonly reported: readonly Readonly<Record<'text' | 'note', string>>[];
+  readonly releaseNotes: readonly ReleaseNotes[];
   readonly warnings: readonly string[];
   /** Every image was checked, and none has a newer version. */
   readonly isCurrent: boolean;
@@ -45,11 +54,13 @@ export async function planUpdate(client: OrionClient, name: string, query: Updat
     text: `${one.service}: ${changeText(one)}`,
     note: one.note ?? '',
   }));
+  const releaseNotes = releaseNotesOf([...items, ...higher]);
   // Updating only the images that could be checked might pair versions that do not fit.
   if (items.length === 0 || problems.length > 0)
     return {
       changes: [],
       reported,
+      releaseNotes,
       warnings: [...problems.map((problem) => `Could not check ${problem}`), ...notes],
       isCurrent: problems.length === 0 && higher.length === 0,
       start: undefined,
@@ -58,6 +69,7 @@ export async function planUpdate(client: OrionClient, name: string, query: Updat
   return {
     changes: items.map((one) => ({ service: one.service, text: changeText(one) })),
     reported,
+    releaseNotes,
     warnings: items
       .flatMap(({ service, note }) => (note === undefined ? [] : `The image for ${service}: ${note}`))
       .concat(warnings),

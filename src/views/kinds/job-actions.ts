@@ -13,6 +13,7 @@ const readingActions = (kind: 'Job' | 'Run'): readonly KindAction<unknown>[] => 
     key: 'l',
     hint: 'logs',
     description: 'show its logs',
+    ability: 'logs',
     run: ([name]) => openLogs(`${kind.toLowerCase()}/${name}`),
   },
   {
@@ -30,6 +31,7 @@ export const jobActions: readonly KindAction<Job>[] = [
     hint: 'run',
     description: 'start a run now',
     role: 'developer',
+    ability: 'run',
     label: 'Run',
     urgentHint: () => 'run',
     run: (names, world) => runJobs(world, names),
@@ -59,6 +61,7 @@ export const runActions: readonly KindAction<Run>[] = [
     hint: 'run',
     description: 'start another run of its job',
     role: 'developer',
+    ability: 'run',
     label: 'Run again',
     run(names, world) {
       const runs = runsNamed(world, names);

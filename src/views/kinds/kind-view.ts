@@ -5,6 +5,7 @@ import type { Assignment } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
 import type { Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
+import type { Ability } from '../../protocol/api/restrictions.ts';
 import type { Endpoints } from '../apps/endpoints.ts';
 import type { ServiceOf } from '../explain/route-state.ts';
 import type { Span, Line, Tone } from '../model/cells.ts';
@@ -98,6 +99,8 @@ export interface KindAction<T> {
   readonly description: string;
   /** The role that it requires. Absent: it only reads, and also works with `--read-only`. */
   readonly role?: Role;
+  /** What it does to its object, which may need a higher role for that. Default, with a role: `change`. */
+  readonly ability?: Ability;
   /** The text of its button. Without one, the dashboard offers the action only if it reads. */
   readonly label?: string | ((item: T, world: World) => string | undefined);
   /** Replaces `hint`, and moves it to the front, while `item` is likely to need the action. */

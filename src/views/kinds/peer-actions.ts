@@ -30,7 +30,7 @@ export const peerActions: readonly KindAction<PeerView>[] = [
     hint: 'delete',
     description: 'remove it from the cluster',
     role: 'admin',
-    label: 'Remove',
+    label: (_, { cluster }) => (cluster?.peers.length === 1 ? undefined : 'Remove'),
     run: ([id, ...others], world) =>
       others.length === 0
         ? removePeer(world, id)

@@ -18,6 +18,7 @@ export const replicaActions: readonly KindAction<Assignment>[] = [
     key: 'l',
     hint: 'logs',
     description: 'show its logs',
+    ability: 'logs',
     run([name], world) {
       const spec = world.assignments.get(name)?.spec;
       const run = spec?.workload.run;
@@ -28,6 +29,7 @@ export const replicaActions: readonly KindAction<Assignment>[] = [
     key: 'p',
     hint: 'previous',
     description: 'show its logs from before the last restart',
+    ability: 'logs',
     run: onReplica(({ spec, status: { startedAt } }) =>
       startedAt === undefined ? say('it has not started yet') : openLogs(spec.service, spec.index, startedAt),
     ),
@@ -43,7 +45,7 @@ export const replicaActions: readonly KindAction<Assignment>[] = [
     hint: 'shell',
     description: 'open a shell in it',
     role: 'developer',
-    label: (one) => (isAttempt(one) ? undefined : 'Shell'),
+    label: (one) => (isAttempt(one) || one.status.state !== 'running' ? undefined : 'Shell'),
     run: onReplica(({ spec }) => ({
       kind: 'do',
       effects: [{ kind: 'shell', service: spec.service, replica: spec.index }],

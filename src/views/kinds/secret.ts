@@ -1,18 +1,18 @@
 // The view of secrets. The API never returns their values.
 
 import type { Secret } from '../../model/objects.ts';
-import { secretsOf } from '../../model/security/secret-references.ts';
-import { deleteAction } from '../model/questions.ts';
 import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
+import { field } from './facts.ts';
 import type { KindView } from './kind-view.ts';
+import { deleteUnused, usersText } from './value-users.ts';
 
 export const secretView: KindView<Secret> = {
   page: {
     id: 'secrets',
     title: 'Secrets',
     aliases: ['secret', 'sec'],
-    description: 'secrets and the services that use them',
+    description: 'secrets and the objects that use them',
   },
   area: 'Settings',
   empty: 'no secrets: only a secure cluster stores them',
@@ -23,13 +23,7 @@ export const secretView: KindView<Secret> = {
     changedColumn,
     {
       title: 'USED BY',
-      ui: {
-        cell: ({ metadata }, { world }) =>
-          [...world.services.values()]
-            .filter(({ spec }) => secretsOf(spec).has(metadata.name))
-            .map((one) => one.metadata.name)
-            .join(', '),
-      },
+      ui: { cell: ({ metadata }, { world }) => usersText(world, 'Secret', metadata.name) },
     },
   ],
   role: 'developer',
@@ -37,5 +31,8 @@ export const secretView: KindView<Secret> = {
     { title: 'Size', value: formatBytes(spec.bytes) },
     { title: 'Data version', value: spec.version },
   ],
-  actions: [deleteAction('Secret', () => 'its value is lost permanently')],
+  liveFacts: ({ metadata }, { world }) => [
+    field('Used by', usersText(world, 'Secret', metadata.name) || 'nothing'),
+  ],
+  actions: [deleteUnused('Secret')],
 };

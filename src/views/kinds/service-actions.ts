@@ -26,7 +26,13 @@ export const undoAction = (revision?: number): KindAction<Service> => ({
 });
 
 export const serviceActions: readonly KindAction<Service>[] = [
-  { key: 'l', hint: 'logs', description: 'show the logs of all replicas', run: ([name]) => openLogs(name) },
+  {
+    key: 'l',
+    hint: 'logs',
+    description: 'show the logs of all replicas',
+    ability: 'logs',
+    run: ([name]) => openLogs(name),
+  },
   {
     key: 'p',
     hint: 'previous',
@@ -90,6 +96,7 @@ export const serviceActions: readonly KindAction<Service>[] = [
     hint: 'scale',
     description: 'set the number of replicas',
     role: 'developer',
+    ability: 'place',
     label: ({ spec }) =>
       spec.everyNode !== true && (spec.scale ?? spec.model?.url) === undefined ? 'Scale' : undefined,
     run: promptReplicas,
@@ -107,7 +114,7 @@ export const serviceActions: readonly KindAction<Service>[] = [
     hint: 'restart',
     description: 'replace every replica',
     role: 'developer',
-    label: 'Restart',
+    label: (one) => (isStopped(one) ? undefined : 'Restart'),
     run: (names, world) => restart(world, names),
   },
   undoAction(),
@@ -116,6 +123,7 @@ export const serviceActions: readonly KindAction<Service>[] = [
     hint: 'off',
     description: 'stop it and keep its replica count, or start it again',
     role: 'developer',
+    ability: 'place',
     label: (one) => (isStopped(one) ? 'Start' : 'Stop'),
     urgentHint: (one) => (isStopped(one) ? 'start' : undefined),
     run: (names, world) =>

@@ -2,14 +2,12 @@
 
 import { utf8Bytes } from '../../lib/utf8.ts';
 import type { Setting } from '../../model/objects.ts';
-import { settingsOf } from '../../model/services/references.ts';
 import { span } from '../model/cells.ts';
-import { deleteAction } from '../model/questions.ts';
-import type { World } from '../model/world.ts';
 import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
 import type { KindView } from './kind-view.ts';
+import { deleteUnused, usersText } from './value-users.ts';
 
 export const settingView: KindView<Setting> = {
   page: {
@@ -29,22 +27,14 @@ export const settingView: KindView<Setting> = {
     { title: 'VERSION', cell: (one) => one.metadata.resourceVersion, isWide: true, ui: false },
     {
       title: 'USED BY',
-      ui: { cell: (one, { world }) => usersOf(world, one.metadata.name).join(', ') || '-' },
+      ui: { cell: (one, { world }) => usersText(world, 'Setting', one.metadata.name) || '-' },
     },
   ],
   facts: ({ spec }) => [{ title: 'Size', value: formatBytes(utf8Bytes(spec.data)) }],
   liveFacts: (one, { world }) => [
-    field('Used by', usersOf(world, one.metadata.name).join(', ') || 'no service'),
+    field('Used by', usersText(world, 'Setting', one.metadata.name) || 'no service or job'),
   ],
   sections: ({ spec }) => [...heading('Text'), ...spec.data.split('\n').map((line) => [span(`  ${line}`)])],
   opens: 'yaml',
-  actions: [deleteAction('Setting', () => 'its value is lost permanently')],
+  actions: [deleteUnused('Setting')],
 };
-
-/** The services whose environment or files name the setting. */
-function usersOf(world: World, setting: string): readonly string[] {
-  return [...world.services.values()]
-    .filter(({ spec }) => settingsOf(spec).has(setting))
-    .map((one) => one.metadata.name)
-    .sort();
-}

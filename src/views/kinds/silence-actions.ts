@@ -51,7 +51,7 @@ export const unsilenceAction: KindAction<Alert> = {
   hint: 'unsilence',
   description: 'end its silences',
   role: 'developer',
-  label: 'End silence',
+  label: ({ metadata }, world) => (silencesOf(world, metadata.name).length > 0 ? 'End silence' : undefined),
   run(alerts, world) {
     const names = alerts.flatMap((alert) => silencesOf(world, alert)).map(({ metadata }) => metadata.name);
     if (names.length === 0) return undefined;

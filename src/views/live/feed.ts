@@ -14,6 +14,7 @@ import type { Stats } from '../../protocol/api/watch.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
 import { failureText, fetched, type Screen } from './failure-text.ts';
+import { RestrictionFeed } from './restriction-feed.ts';
 import { polledCollections, StatusFeed } from './status-feed.ts';
 import { UsageFeed } from './usage-feed.ts';
 
@@ -41,7 +42,7 @@ export class Feed {
   readonly #openClient: FeedOptions['openClient'];
   readonly #screen: Screen | undefined;
   readonly usage: UsageFeed;
-  readonly #statusFeeds: readonly StatusFeed[];
+  readonly #statusFeeds: readonly (StatusFeed | RestrictionFeed)[];
   readonly #logs = new Map<number, AbortController>();
   readonly #stop = new AbortController();
   #peers: readonly string[];
@@ -67,9 +68,11 @@ export class Feed {
     this.#kinds = options.kinds ?? shownKinds;
     this.#client = this.#openClient(this.#peers);
     this.usage = new UsageFeed(() => this.#client, this.#onInput);
-    this.#statusFeeds = polledCollections.map(
-      (collection) => new StatusFeed(collection, () => this.#client, this.#onInput, this.#stop.signal),
-    );
+    const parts = [(): OrionClient => this.#client, this.#onInput, this.#stop.signal] as const;
+    this.#statusFeeds = [
+      ...polledCollections.map((collection) => new StatusFeed(collection, ...parts)),
+      new RestrictionFeed(...parts),
+    ];
   }
 
   /** URLs of all known peers. */

@@ -7,6 +7,7 @@ import type { KindAction, Names } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { withOwners } from '../kinds/owners.ts';
 import { undoAction } from '../kinds/service-actions.ts';
+import { neededRole } from './needed-role.ts';
 import { type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
 import type { Listed, Ref } from './refs.ts';
@@ -46,11 +47,17 @@ export function offersFor(targets: readonly Ref[], world: World): readonly Offer
     const item = itemOf(world, { kind, name });
     if (kind === 'App') continue; // src/views/apps/actions.ts
     const actions = kind === 'Revision' ? [undoAction(subject.revision)] : (kindView(kind).actions ?? []);
-    for (const { key, hint, role, urgentHint, run } of actions as readonly KindAction<Listed>[]) {
+    for (const action of actions as readonly KindAction<Listed>[]) {
+      const { key, hint, urgentHint, run } = action;
       if (taken.has(key) || (key === deleteKey && kind !== subject.kind)) continue;
       taken.add(key);
       const outcome = key === deleteKey && isMixed ? say('mark rows of one kind only') : run(names, world);
       if (outcome === undefined) continue;
+      const role = neededRole(
+        world,
+        names.map((one) => ({ kind, name: one })),
+        action,
+      );
       const urgent = item && urgentHint?.(item, world);
       offers.push({
         key,

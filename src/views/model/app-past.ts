@@ -8,6 +8,8 @@ export interface AppRevision extends Pick<RevisionView, 'time' | 'actor' | 'resu
   readonly commit: RevisionView['commit'];
   /** The log index. */
   readonly revision: number;
+  /** The app runs what it ran then, so there is no way back to it. */
+  readonly isRunning?: true;
   readonly services: readonly { readonly name: string; readonly revision: number; readonly change: string }[];
 }
 

@@ -6,6 +6,7 @@ import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { Restrictions } from '../../protocol/api/restrictions.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
 import type { PeerEvent } from './freshness.ts';
@@ -52,6 +53,8 @@ export type Input =
   | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
   /** All volumes or all repositories, with their live status. */
   | { readonly kind: 'live'; readonly items: readonly Polled[] }
+  /** Undefined if the request has failed. */
+  | { readonly kind: 'restrictions'; readonly response: Restrictions | undefined }
   | { readonly kind: 'summaries'; readonly response: Summaries }
   | { readonly kind: 'usage.now'; readonly response: Fetched<Usage> }
   | { readonly kind: 'usage.service'; readonly name: string; readonly response: Fetched<ServiceUsage> }

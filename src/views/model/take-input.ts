@@ -35,6 +35,9 @@ export function takeInput(input: Input, { world, freshness, now }: Live): Outcom
     case 'live':
       world.refreshLiveStatus(input.items, now.wallMs);
       break;
+    case 'restrictions':
+      world.restrict(input.response);
+      break;
     case 'summaries':
       world.summaries = input.response;
       break;

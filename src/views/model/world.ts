@@ -7,6 +7,7 @@
 import { isKind, type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { Assignment, ObjectOf, OrionObject, Run } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
+import type { Restriction, Restrictions } from '../../protocol/api/restrictions.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
 import { type Polled, withLiveStatus } from './live-status.ts';
@@ -49,6 +50,10 @@ export class World {
   /** Of all clusters, while the terminal UI shows them. */
   summaries: Summaries;
   stats: Stats | undefined;
+  /** By `KIND/NAME`. Undefined until a peer has been asked. */
+  restrictions: ReadonlyMap<string, Restriction> | undefined;
+  /** The name of the user's token. */
+  user: string | undefined;
   /** The leader's view, or the connected peer's while it has no contact with a leader. */
   cluster: ClusterView | undefined;
   /** The log index that the objects reflect. */
@@ -87,6 +92,14 @@ export class World {
       const known = this.objects[one.kind].get(one.metadata.name);
       if (known !== undefined) this.#put(withLiveStatus(known, one));
     }
+  }
+
+  /** Without a response, the last one stays. */
+  restrict(response: Restrictions | undefined): void {
+    this.restrictions ??= new Map();
+    if (response === undefined) return;
+    this.restrictions = new Map(response.items.map((one) => [`${one.kind}/${one.name}`, one]));
+    this.user = response.name;
   }
 
   measure(stats: Stats): void {

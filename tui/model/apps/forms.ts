@@ -47,9 +47,10 @@ function update(subject: AppSubject, query: UpdateQuery): Outcome {
 }
 
 function updateDialog(subject: AppSubject, plan: UpdatePlan, trial: boolean): Outcome {
-  const { changes, reported, warnings, isCurrent, start } = plan;
+  const { changes, reported, releaseNotes, warnings, isCurrent, start } = plan;
   const lines = [
     ...changes.map(({ service, text }) => line(`${service}: ${text}`, 'strong')),
+    ...releaseNotes.map(({ service, url }) => line(`Release notes of ${service}: ${url}`)),
     ...(isCurrent ? [line(updateTexts.current)] : []),
     ...warned(warnings),
     ...reported.map(({ text, note }) => line(`${text} is only reported: ${note}`)),

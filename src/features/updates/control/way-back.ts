@@ -5,6 +5,7 @@
 import type { AppMembers } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { imageChangeOf } from '../../../model/services/image-changes.ts';
+import { appRevisionBefore } from '../../../model/services/undo-plan.ts';
 import { isWrittenByOthers } from '../../../model/volumes/app-volumes.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { OperationRequest } from '../../../model/volumes/operation-commands.ts';
@@ -12,7 +13,6 @@ import { isAnchored, isCache } from '../../../model/volumes/policy.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
-import { appRevisionBefore } from '../../app-actions/state/undo-plan.ts';
 import type { VolumeFacts } from '../../volumes/control/copies.ts';
 import { isLost, restoreIntentFor } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';

@@ -2,10 +2,10 @@
 // role, so everything that they do is authorized here.
 
 import { membersOf } from '../../../model/apps.ts';
+import { planUndo } from '../../../model/services/undo-plan.ts';
 import { reasonForChange } from '../../../server/state/change-roles.ts';
 import type { Rule } from '../../../server/state/command-roles.ts';
 import { firstOf } from '../../../server/state/privileged.ts';
-import { planUndo } from '../../app-actions/state/undo-plan.ts';
 import { appIn, readyVolumes } from './facts.ts';
 
 /** Covers jobs, too: an update stops them, and they get the new images. */

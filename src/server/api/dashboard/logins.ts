@@ -77,6 +77,7 @@ export class Logins {
       draftKey: this.#credentials.draftKeyOf(subject),
       ...(isForwarded(raw.socket) && { routed: true }),
       ...(subject.parent !== undefined && { delegated: true }),
+      ...(!isOwn && { limited: true }),
       ...(isOwn && !isRemembered && { rememberable: true }),
       ...(isOwn && isInvited(view.table('token').get(subject.name)?.metadata.labels) && { invited: true }),
     });

@@ -152,7 +152,7 @@ function programsOf(view: View, subject: string): readonly (Service | Job)[] {
 }
 
 /** A developer can have a service print any secret that is not reserved. */
-function roleForSecrets(view: View, subject: string): Role {
+export function roleForSecrets(view: View, subject: string): Role {
   const reservationOf = reservationsIn(rowsOf(view));
   const secrets = programsOf(view, subject).flatMap(({ spec }) => Array.from(secretsOf(spec)));
   return secrets.some((secret) => reservationOf(secret) !== undefined) ? 'admin' : 'developer';

@@ -5,36 +5,43 @@
 //     undo goes further back.
 // U2. An undo deletes no service. If the last change only added some, it is refused instead of undoing the change before.
 
-import type { AppMembers } from '../../../model/apps.ts';
-import type { RevisionRow } from '../../../model/records.ts';
-import type { Reason } from '../../../model/refusals/reason.ts';
-import { originOf } from '../../../model/services/revert.ts';
-import type { View } from '../../../server/state/view.ts';
+import type { AppMembers } from '../apps.ts';
+import type { RevisionRow } from '../records.ts';
+import type { Reason } from '../refusals/reason.ts';
 
-export interface UndoPlan {
+/** The views have no more of a row than the API returns. */
+type Revision = Pick<RevisionRow, 'service' | 'revision' | 'index' | 'repeats'>;
+
+export interface UndoPlan<Row = RevisionRow> {
   /** The log index of the earliest change that is undone. */
   readonly since: number;
   /** One for each service that goes back. */
-  readonly targets: readonly RevisionRow[];
+  readonly targets: readonly Row[];
   /** Services that were created since then, and stay. */
   readonly added: readonly string[];
   /** Services that may have changed since then, but whose earlier revisions are no longer kept. */
   readonly forgotten: readonly string[];
 }
 
-interface History {
+interface History<Row> {
   readonly service: string;
   /** Oldest first. */
-  readonly rows: readonly RevisionRow[];
+  readonly rows: readonly Row[];
   /** The revision that first asked for the current workload. */
   readonly origin: number;
   /** The index of its entry; undefined if it is no longer kept. */
   readonly changedAt: number | undefined;
 }
 
-type Rows = Pick<View, 'revisionsOf'>;
+interface Rows<Row> {
+  /** Oldest first. */
+  revisionsOf(service: string): readonly Row[];
+}
 
-function historiesOf({ services }: AppMembers, view: Rows): readonly History[] {
+function historiesOf<Row extends Revision>(
+  { services }: AppMembers,
+  view: Rows<Row>,
+): readonly History<Row>[] {
   return services.map(({ metadata: { name }, status }) => {
     const rows = view.revisionsOf(name);
     const origin = rows.at(-1)?.repeats ?? status.revision;
@@ -43,14 +50,18 @@ function historiesOf({ services }: AppMembers, view: Rows): readonly History[] {
 }
 
 /** The latest revision of the app before the entry `index`; 0 if none is kept. */
-export const appRevisionBefore = (app: AppMembers, view: Rows, index: number): number =>
+export const appRevisionBefore = (app: AppMembers, view: Rows<Revision>, index: number): number =>
   Math.max(
     0,
     ...historiesOf(app, view).map(({ rows }) => rows.findLast((row) => row.index < index)?.index ?? 0),
   );
 
 /** Without `revision`, plans to undo the last change. */
-export function planUndo(app: AppMembers, view: Rows, revision: number | undefined): UndoPlan | Reason {
+export function planUndo<Row extends Revision>(
+  app: AppMembers,
+  view: Rows<Row>,
+  revision: number | undefined,
+): UndoPlan<Row> | Reason {
   const histories = historiesOf(app, view);
   if (revision !== undefined) return planReturn(app.name, histories, revision);
   const changes = [...new Set(histories.flatMap(({ changedAt }) => changedAt ?? []))].sort((a, b) => b - a);
@@ -70,26 +81,34 @@ export function planUndo(app: AppMembers, view: Rows, revision: number | undefin
   return ['no-earlier-app-revision', app.name];
 }
 
-function planReturn(name: string, histories: readonly History[], revision: number): UndoPlan | Reason {
+function planReturn<Row extends Revision>(
+  name: string,
+  histories: readonly History<Row>[],
+  revision: number,
+): UndoPlan<Row> | Reason {
   if (!histories.some(({ rows }) => rows.some(({ index }) => index === revision)))
     return ['no-such-app-revision', name, revision];
   const targets = histories.flatMap(({ rows, origin }) => {
     const row = rows.findLast(({ index }) => index <= revision);
-    return row === undefined || originOf(row) === origin ? [] : row;
+    return row === undefined || (row.repeats ?? row.revision) === origin ? [] : row;
   });
   return targets.length > 0
     ? planOf(histories, revision + 1, targets)
     : ['app-revision-current', name, revision];
 }
 
-function planOf(histories: readonly History[], since: number, targets: readonly RevisionRow[]): UndoPlan {
+function planOf<Row extends Revision>(
+  histories: readonly History<Row>[],
+  since: number,
+  targets: readonly Row[],
+): UndoPlan<Row> {
   const unknown = histories.filter(
     ({ service, rows, changedAt }) =>
       !targets.some((row) => row.service === service) &&
       rows.every(({ index }) => index >= since) &&
       (changedAt ?? since) >= since,
   );
-  const isAdded = ({ rows }: History): boolean => rows[0]?.revision === 1;
+  const isAdded = ({ rows }: History<Row>): boolean => rows[0]?.revision === 1;
   return {
     since,
     targets,
