@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import type { SetupForm } from '../../../src/views/setup-steps.ts';
 import type { Command } from '../../actions/commands.ts';
-import { may } from '../../session/session.ts';
+import { may, mayGrant } from '../../session/session.ts';
 import { lazy } from '../../ui/lazy.tsx';
 import { openDialog } from '../../ui/modal.tsx';
 import { ChannelForm, TargetForm } from './edit.tsx';
@@ -28,4 +28,4 @@ export const setupCommands: Readonly<Record<SetupForm, Command>> = {
 
 /** Empty if the user may not use the form. */
 export const setupCommandsFor = (form: SetupForm): readonly Command[] =>
-  may('admin') ? [setupCommands[form]] : [];
+  (form === 'sheet' ? mayGrant() : may('admin')) ? [setupCommands[form]] : [];
