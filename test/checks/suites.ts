@@ -272,6 +272,7 @@ export const groups: readonly Group[] = [
       'acme chromium zbar',
       tests('dashboard', [
         ...filesIn('web', 'bundle dashboard devices open route session volumes'),
+        'test/web/recorded/',
         'test/web/units/',
       ]),
     ),
