@@ -246,8 +246,6 @@ class Tui {
         return feed?.loadLoss(effect.node);
       case 'read':
         return void this.#read(effect);
-      case 'moves':
-        return feed?.loadMoves();
       case 'usage':
         return feed?.usage.query(effect.query);
       case 'logs.open':

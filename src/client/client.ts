@@ -8,6 +8,7 @@ import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
 import type { OidcAccount } from '../features/oidc/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
+import type { RebalanceBody } from '../features/rebalance/schema.ts';
 import type { RecoverySheet } from '../features/recovery-sheet/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
@@ -61,6 +62,12 @@ import type { DeployBody } from '../protocol/api/deploy.ts';
 import type { Isolation } from '../protocol/api/isolation.ts';
 import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
 import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
+import type {
+  Destination,
+  NodeDrain,
+  ProtectionForecast,
+  ProtectionPlanBody,
+} from '../protocol/api/plans.ts';
 import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
 import type { Restrictions } from '../protocol/api/restrictions.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
@@ -462,6 +469,40 @@ export class OrionClient {
   /** The replica moves that would balance the nodes. */
   async planRebalance(options: ReadOptions = {}): Promise<RebalanceResponse> {
     return this.#read('/api/rebalance', { ...options });
+  }
+
+  /** Has the cluster make these moves, one at a time. `spec.moves` of the nodes lists the remaining ones. */
+  async rebalance(moves: RebalanceBody['moves'], options: WriteOptions = {}): Promise<void> {
+    await this.#connection.text({
+      method: 'POST',
+      path: '/api/rebalance',
+      ...jsonBody({ moves }),
+      ...keyOf(options),
+    });
+  }
+
+  /** The cluster completes the current move. */
+  async stopRebalance(options: WriteOptions = {}): Promise<void> {
+    await this.#connection.text({ method: 'DELETE', path: '/api/rebalance', ...keyOf(options) });
+  }
+
+  /** What would leave these nodes, what would stay, and whether the quorum needs them. */
+  async planDrain(nodes: readonly string[]): Promise<readonly NodeDrain[]> {
+    return (await this.#plan<{ items: readonly NodeDrain[] }>('drain', { nodes })).items;
+  }
+
+  /** The other nodes for these volumes, the best first. One that cannot take them has an `obstacle`. */
+  async planMove(volumes: readonly string[]): Promise<readonly Destination[]> {
+    return (await this.#plan<{ items: readonly Destination[] }>('move', { volumes })).items;
+  }
+
+  /** Whether an app would survive the loss of its machine after the conversion. Pass the result's `protects` to `convert`. */
+  async planProtection(body: ProtectionPlanBody): Promise<ProtectionForecast> {
+    return this.#plan('protection', body);
+  }
+
+  async #plan<Plan>(action: string, body: object): Promise<Plan> {
+    return this.#connection.json({ method: 'POST', path: `/api/plans/${action}`, ...jsonBody(body) });
   }
 
   /** Starts a replacement of replica `index` on `node`, which takes its place once it is healthy. */

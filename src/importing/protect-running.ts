@@ -1,16 +1,18 @@
 // Protects a running app from either UI, as `orion start --protect` does: its directories become volumes, which then fail over by themselves.
 
 import type { OrionClient } from '../client/client.ts';
-import { appNameOf, appNamesOf } from '../model/apps.ts';
 import { clusterSizeOf, type DataFacts, dataFactsOf } from '../model/data-facts.ts';
 import { asService } from '../model/jobs/jobs.ts';
-import { protectLabel, sharingLevel } from '../model/volumes/conversion.ts';
-import { groupsOf } from '../model/volumes/groups.ts';
+import { sharingLevel } from '../model/volumes/conversion.ts';
 import { automaticFailover } from '../model/volumes/policy.ts';
+import { appsProtectedWith } from '../model/volumes/protected-apps.ts';
+import type { ProtectionForecast } from '../protocol/api/plans.ts';
 import { type AppSubject, hasUncopiedData } from '../views/apps/subject.ts';
-import { blockerAmong } from '../views/apps/survival.ts';
-import type { Write } from '../views/model/messages.ts';
-import { write } from '../views/model/questions.ts';
+import { blockerAmong, isLasting, outlookOf } from '../views/apps/survival.ts';
+import type { Text } from '../views/model/cells.ts';
+import type { Question } from '../views/model/outcome.ts';
+import { line, listed, write } from '../views/model/questions.ts';
+import { volumeNamesIn } from '../views/volumes/volume-names.ts';
 import type { Neighbours, Reach } from './other-users.ts';
 import type { ProtectionPlan } from './protection.ts';
 
@@ -78,52 +80,78 @@ export async function planRunning(client: OrionClient, running: Running): Promis
   return nothingToConvert;
 }
 
-/**
- * A directory that has kept one app from failing over has kept all that move with `app`. Gives those that are protected automatic
- * failover, if nothing else stands in the way.
- */
+/** Gives automatic failover to the apps that move with `app`, if nothing else stands in the way. */
 export async function protectGroupOf(client: OrionClient, app: string): Promise<void> {
   const { obstacles } = (await client.app(app)).status;
   if (blockerAmong(obstacles) !== undefined || obstacles.every(({ kind }) => kind !== 'manual-failover'))
     return;
   const [services, volumes] = await Promise.all([client.listAll('services'), client.listAll('volumes')]);
-  const users = groupsOf({ services: () => services.items, volumes: () => volumes.items, jobs: () => [] })
-    .map((group) => group.users)
-    .find((all) => all.some((one) => appNameOf(one) === app));
-  const isSharer = (name: string): boolean =>
-    volumes.items.some(({ status }) => status.original?.sharedWith?.includes(name) === true);
-  const apps = appNamesOf(
-    (users ?? []).filter((one) => protectLabel in one.metadata.labels || isSharer(appNameOf(one))),
-  );
-  for (const one of apps) await client.protectApp(one);
+  for (const one of appsProtectedWith(app, services.items, volumes.items)) await client.protectApp(one);
 }
 
-/** What the user agrees to. Commands and fields are in backticks. */
-export const protectionEffects = ({ node, rows }: Plan): readonly string[] => [
-  ...(rows.some(({ conversion }) => conversion)
-    ? [
-        `The app keeps running during the copy, and restarts once. Each path shows its volume while the app is on ${node}, and the originals are kept. The role developer can use the new volumes.`,
-      ]
-    : []),
-  `If its machine is down for ${automaticFailover.afterSeconds} seconds, the app continues on another one from the last copy. It then lacks the writes since that copy, usually those of a minute.`,
-  'A Compose file needs no change. In an `orion.yaml`, list its volumes with `failover: auto`.',
-];
+export const protectionTexts = {
+  measuring: 'Measuring its data…',
+  planning: 'Asking whether it would survive…',
+} as const;
 
-/** Converts all rows of the plan. If the UI is closed meanwhile, the conversion goes on, and the UI offers the rest again. */
-export function protection(name: string, { node, rows }: Plan): Write {
-  const volumes = rows.flatMap(({ conversion }) => conversion ?? []);
-  const protect = async (client: OrionClient): Promise<void> => {
-    if (node !== undefined && volumes.length > 0) {
-      const { id } = await client.convert(name, { node, volumes });
-      for (const { volume } of volumes) await client.volume(volume).wait({ id, kind: 'import' }, {});
-    }
-    const obstacle = blockerAmong((await client.app(name)).status.obstacles);
-    if (obstacle !== undefined)
-      throw new Error(
-        `${volumes.length > 0 ? 'the data is in volumes, but ' : ''}it cannot fail over: ${obstacle.message}`,
-      );
-    await client.protectApp(name);
-    if (volumes.some(({ sharedWith }) => sharedWith)) await protectGroupOf(client, name);
+/**
+ * What the user agrees to, with the leader's verdict on the app after all rows of the plan are converted. The write is one request,
+ * which the cluster completes without the UI. There is none if it would change nothing.
+ */
+export async function foreseeProtection(
+  client: OrionClient,
+  { app: { name }, world }: AppSubject,
+  { node, rows }: Plan,
+): Promise<Pick<Question, 'lines' | 'writes'>> {
+  const volumes = rows.flatMap((row) => row.conversion ?? []);
+  const conversion = node === undefined || volumes.length === 0 ? undefined : { node, volumes };
+  const forecast = await client.planProtection({ app: name, conversion });
+  const { protects } = forecast;
+  const protect = async (own: OrionClient): Promise<unknown> => {
+    if (conversion === undefined) return own.protectApp(name);
+    const { id } = await own.convert(name, { ...conversion, protects });
+    return Promise.all(volumes.map(({ volume }) => own.volume(volume).wait({ id, kind: 'import' }, {})));
   };
-  return write(`protect ${name}`, protect, () => 'done');
+  const effects = [
+    conversion !== undefined &&
+      `The app keeps running during the copy, and restarts once. Each path shows its volume while the app is on ${node}, and the originals are kept. The role developer can use the new volumes.`,
+    protects.length > 1 &&
+      `These apps move with it, and get automatic failover, too: ${protects.filter((one) => one !== name).join(', ')}.`,
+    protects.length > 0 &&
+      'A Compose file needs no change. In an `orion.yaml`, list its volumes with `failover: auto`.',
+  ];
+  const isIdle = conversion === undefined && protects.length === 0;
+  const verdict = verdictLines(forecast, isIdle).map(({ text, tone }) =>
+    line(volumeNamesIn(world).inText(text), tone),
+  );
+  return {
+    lines: [...verdict, ...effects.flatMap((text) => (text === false ? [] : line(text, 'dim')))],
+    writes: isIdle ? [] : [write(`protect ${name}`, protect, () => 'done')],
+  };
+}
+
+function verdictLines({ app: { status }, protects }: ProtectionForecast, isIdle: boolean): readonly Text[] {
+  const outlook = outlookOf(status.obstacles);
+  if (outlook === 'yes')
+    return [
+      line('It will survive its machine, once its data has a copy.', 'good'),
+      line(
+        `If its machine is down for ${automaticFailover.afterSeconds} seconds, the app continues on another one from the last copy. It then lacks the writes since that copy, usually those of a minute.`,
+      ),
+    ];
+  const reasons = status.obstacles.filter(
+    (one) => isLasting(one) && (protects.length > 0 || one.kind !== 'manual-failover'),
+  );
+  const gain = isIdle
+    ? 'Protecting it would change nothing.'
+    : 'Its failover stays manual. Protect it again once that is resolved.';
+  return [
+    outlook === 'no'
+      ? line('It will still not survive its machine:', 'bad')
+      : line('It will survive its machine only after a manual failover:', 'warn'),
+    ...listed(
+      reasons.map(({ message, hint }) => line(`  ${message}${hint === undefined ? '' : `: ${hint}`}.`)),
+    ),
+    ...(protects.length === 0 ? [line(gain)] : []),
+  ];
 }

@@ -8,6 +8,7 @@ import { lanLevel } from './network/lan.ts';
 import { rangeLevel } from './network/port-ranges.ts';
 import { namesAddresses } from './network/shared-networks.ts';
 import { newOptionOf } from './scheduling/older-agents.ts';
+import { rebalanceLevel } from './scheduling/rebalance.ts';
 import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
@@ -30,6 +31,10 @@ export function levelNeededBy(body: CommandBody): LevelNeed | undefined {
     body.volumes.some((one) => (one.sharedWith ?? one.links) !== undefined)
   )
     return { level: sharingLevel, feature: 'The conversion of a shared directory' };
+  if (body.kind === 'volume.convert' && body.protects !== undefined)
+    return { level: sharingLevel, feature: 'The protection of a running app' };
+  if (body.kind.startsWith('rebalance.'))
+    return { level: rebalanceLevel, feature: 'A rebalance by the cluster' };
   if (body.kind === 'manifest.apply') return levelOfManifests(body.manifests);
   return body.kind === 'deployment.start' ? levelOfManifests(body.content.manifests) : undefined;
 }

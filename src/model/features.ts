@@ -25,6 +25,7 @@ export { portProbeModel } from '../features/port-probes/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
 export { prefetchModel } from '../features/prefetch/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
+export { rebalanceModel } from '../features/rebalance/schema.ts';
 export { recoverySheetModel } from '../features/recovery-sheet/schema.ts';
 export { rehearsalModel } from '../features/rehearsals/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';

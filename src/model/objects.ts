@@ -436,6 +436,22 @@ const nodeSchema = z.strictObject({
         })
         .optional()
         .describe('Its replicas move to other nodes. Absent: they stay.'),
+      moves: z
+        .array(
+          z.strictObject({
+            turn: z.int().min(0).describe('Its place among the moves of all nodes.'),
+            service: z.string().describe('Name of the service.'),
+            index: z.int().min(0).describe('Replica index, from 0.'),
+            to: z.string().describe('The node of its replacement.'),
+            app: z.string().exactOptional().describe('Its app, which moves as a whole.'),
+            assignment: z
+              .string()
+              .exactOptional()
+              .describe('The one that is replaced. Absent: it has not begun.'),
+          }),
+        )
+        .optional()
+        .describe('The replicas that a rebalance has yet to move off it. Absent: none.'),
       witness: z.literal(true).optional().describe('Its machine only votes, and gets no work or data.'),
       trusted: z
         .boolean()

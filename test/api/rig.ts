@@ -17,8 +17,10 @@ import { llmRoutes } from '../../src/features/llm/routes.ts';
 import { metricsRoutes } from '../../src/features/metrics/routes.ts';
 import { oidcRoutes } from '../../src/features/oidc/routes.ts';
 import { placeRoutes } from '../../src/features/places/routes.ts';
+import { planRoutes } from '../../src/features/plans/routes.ts';
 import { pluginRoutes } from '../../src/features/plugins/routes.ts';
 import { queueRoutes } from '../../src/features/queues/routes.ts';
+import { rebalanceRoutes } from '../../src/features/rebalance/routes.ts';
 import { recoverySheetRoutes } from '../../src/features/recovery-sheet/routes.ts';
 import { rehearsalRoutes } from '../../src/features/rehearsals/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
@@ -129,7 +131,9 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...metricsRoutes({ clusterMetrics: () => '', openPort: unused }, clock),
       ...oidcRoutes({ openSecret: unused, lookup: unused }),
       ...placeRoutes(states),
+      ...planRoutes(appParts),
       ...pluginRoutes,
+      ...rebalanceRoutes,
       ...queueRoutes(controlPlane, clock),
       ...releaseRoutes(() => ports),
       ...installRoutes(() => ports),

@@ -52,7 +52,7 @@ beforeAll(async () => {
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
   // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document,
-  // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates,
+  // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates, test/control the plans,
   // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address, links and takeovers.
   const elsewhere = new Set([
     'tunnels',
@@ -66,6 +66,7 @@ beforeAll(async () => {
     'backups',
     'updates',
     'takeovers',
+    'plans',
     ...lockedTags,
   ]);
   contract = new Contract(

@@ -8,7 +8,7 @@ import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import { SchedulingPass } from '../../src/server/control/scheduler/scheduler.ts';
-import { hasAppMoved } from '../../src/views/explain/move-progress.ts';
+import { hasMoved } from '../../src/views/explain/move-progress.ts';
 import { type Why, whyOf } from '../../src/views/explain/why.ts';
 import { applyingApp, AppWorld, type Members } from './app-world.ts';
 import { mount, nodes } from './data-world.ts';
@@ -346,8 +346,7 @@ test('rebalance moves a whole app, but none with data', async () => {
   expect([move, ...others]).toMatchObject([{ app: 'shop', from: 'n1', to: 'n2' }]);
   if (move === undefined) return;
   const { state } = world.lab;
-  const isOver = (): boolean =>
-    hasAppMoved(move, [...state.services.values()], [...state.assignments.values()]);
+  const isOver = (): boolean => hasMoved(move, [...state.services.values()], [...state.assignments.values()]);
   world.run({ kind: 'service.move', name: move.service, index: move.index, node: move.to });
   expect(isOver()).toBe(false);
   await world.settle();

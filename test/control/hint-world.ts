@@ -12,6 +12,7 @@ import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
+import { Sandbox } from '../../src/server/state/sandbox.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noPlan } from '../api/no-plan.ts';
 import { buildTestApi } from '../api/rig.ts';
@@ -142,8 +143,13 @@ export class HintWorld {
 
   /** Returns after the work that the command has begun. */
   async orion(...words: readonly string[]): Promise<Outcome> {
+    return orion([...words, '--peers', await this.url()]);
+  }
+
+  /** Of its API. */
+  async url(): Promise<string> {
     this.#api ??= this.#serve();
-    return orion([...words, '--peers', (await this.#api).url]);
+    return (await this.#api).url;
   }
 
   async close(): Promise<void> {
@@ -181,6 +187,8 @@ export class HintWorld {
       planner: {
         ...noPlan,
         memory,
+        facts: () => ({ liveNodes: world.control.liveNodes, wallMs: world.lab.time, memory }),
+        sandbox: () => Sandbox.of(world.lab.state, world.lab.time),
         rebalance: () => planRebalance(view, { liveNodes: undefined, wallMs: world.lab.time, memory }),
         loss: (node, failovers) =>
           planLoss(view, node, { liveNodes: undefined, wallMs: world.lab.time, memory, failovers }),
@@ -216,12 +224,12 @@ export class HintWorld {
       if (operation === undefined || (operation.kind === 'move' ? status.node : operation.to) !== node)
         continue;
       const { id, step, kind, to } = operation;
-      if (kind !== 'move') results.push({ uid, id, step });
+      const generation = { epoch, number: 1, time: new Date(world.lab.time).toISOString() };
+      if (kind !== 'move') results.push({ uid, id, step, ...(operation.conversion && { generation }) });
       else if (directory?.epoch !== epoch || this.#faultsOf(node).some((one) => one.uid === uid))
         results.push({ uid, id, step, error: 'it cannot be read' });
       else {
         const { copies } = world.disk(to);
-        const generation = { epoch, number: 1, time: new Date(world.lab.time).toISOString() };
         if (copies.get(name)?.generation.epoch !== epoch) copies.set(name, { name, uid, generation });
         results.push({ uid, id, step, generation: present(copies.get(name), 'it was just set').generation });
       }

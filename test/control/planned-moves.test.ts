@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { isTrial } from '../../src/model/services/replica.ts';
-import { hasAppMoved } from '../../src/views/explain/move-progress.ts';
+import { hasMoved } from '../../src/views/explain/move-progress.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { AppWorld } from './app-world.ts';
 import { mounting } from './copy-world.ts';
@@ -118,7 +118,7 @@ describe('an app', () => {
     const { services, assignments } = world.lab.state;
     const assignment = world.rows()[0]?.metadata.name ?? '';
     const move = { app: 'shop', service: 'db', index: 0, assignment, from: 'n1', to: 'n2' };
-    const isOver = (): boolean => hasAppMoved(move, [...services.values()], [...assignments.values()]);
+    const isOver = (): boolean => hasMoved(move, [...services.values()], [...assignments.values()]);
     await world.submit({ kind: 'service.move', name: 'db', index: 0, node: 'n2' });
     expect(world.where()).toEqual(on('n1'));
     expect(isOver).toThrow(failure);

@@ -2,7 +2,9 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { RebalanceController } from '../../src/features/rebalance/controller.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { queuedMoves } from '../../src/model/scheduling/rebalance.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
@@ -64,6 +66,77 @@ test('replicas move one at a time until nodes are even, and the plan says so bef
       .sort(),
   ).toEqual(['a', 'b', 'c']);
   expect(world.errors).toEqual([]);
+});
+
+/** Ticks until the queue is empty, each time with the controller of another leader. Returns the events of the rebalance. */
+async function carryOut(world: World, rounds = 10): Promise<readonly string[]> {
+  const { state } = world.lab;
+  for (let round = 0; round < rounds && queuedMoves(state.nodes.values()).length > 0; round += 1) {
+    const controller = new RebalanceController({
+      view: state,
+      propose: async (_term, body) => ({ result: world.run(body) }),
+      onError: (error) => world.errors.push(error),
+    });
+    controller.start(1);
+    controller.tick();
+    await world.settle();
+  }
+  expect(world.errors).toEqual([]);
+  return [...state.events.values()].flatMap(({ spec }) =>
+    spec.reason.startsWith('Rebalance') ? `${spec.reason}: ${spec.message}` : [],
+  );
+}
+
+async function rebalancing(): Promise<World> {
+  const world = await lopsided({ web: { replicas: 3 } });
+  expect(world.run({ kind: 'rebalance.start', moves: planned(world) })).toEqual({ kind: 'done' });
+  return world;
+}
+
+const nodesOf = (world: World): readonly string[] =>
+  world
+    .running('web')
+    .map(({ spec }) => spec.node)
+    .sort();
+
+test('the cluster makes the confirmed moves by itself, and takes no second rebalance meanwhile', async () => {
+  const world = await rebalancing();
+  expect(world.run({ kind: 'rebalance.start', moves: planned(world) })).toMatchObject({ code: 'CONFLICT' });
+  connect(world, 'a'); // The queue outlasts a registration.
+  expect(await carryOut(world)).toEqual([expect.stringContaining('Rebalanced')]);
+  expect([nodesOf(world), world.lab.node('a').spec.moves]).toEqual([['a', 'b', 'c'], undefined]);
+});
+
+test('a rebalance that is stopped completes its current move', async () => {
+  const world = await rebalancing();
+  await carryOut(world, 1);
+  world.run({ kind: 'rebalance.stop' });
+  expect([await carryOut(world), nodesOf(world)]).toEqual([[], ['a', 'a', 'b']]);
+});
+
+test('a rebalance skips a replica that has left meanwhile', async () => {
+  const world = await rebalancing();
+  world.run({ kind: 'service.move', name: 'web', index: planned(world)[0]?.index ?? 0, node: 'c' });
+  await world.settle();
+  expect([await carryOut(world), nodesOf(world)]).toEqual([
+    [expect.stringContaining('Rebalanced')],
+    ['a', 'c', 'c'],
+  ]);
+});
+
+test.each<[string, (world: World) => unknown]>([
+  ['is refused', (world) => world.run({ kind: 'node.schedule', name: 'b', schedulable: false })],
+  [
+    'fails',
+    (world) =>
+      (world.nodeFault = ({ spec }) =>
+        spec.node === 'b' ? { reason: 'SPAWN_FAILED', message: 'no' } : undefined),
+  ],
+])('a move that %s ends the rebalance with a warning', async (_, obstruct) => {
+  const world = await rebalancing();
+  obstruct(world);
+  expect(await carryOut(world)).toEqual([expect.stringMatching(/^RebalanceFailed: .*\bb\b/)]);
+  expect(queuedMoves(world.lab.state.nodes.values())).toEqual([]);
 });
 
 test('spreadBy counts before nodes, and what may not move stays', async () => {

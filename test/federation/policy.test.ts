@@ -98,7 +98,7 @@ const pathsByMethod = {
     apps/*/logs apps/*/undo-with-data apps/*/volumes/history nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
     services/*/logs services/*/revisions services/*/tunnel services/*/usage volumes/*/files volumes/*/path-restores/*`,
   POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
-    apps/*/volumes/backup apps/*/volumes/restore apps/*/volumes/test apps/*/undo-with-data apps/*/update updates/check
+    apps/*/volumes/backup apps/*/volumes/restore apps/*/volumes/test apps/*/undo-with-data apps/*/update updates/check plans/move plans/protection
     apps/*/compose-data apps/*/protect apps/*/rehearse apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
     queues/*/batch queues/*/messages queues/*/messages/*/extend queues/*/messages/*/release queues/*/requeue
     repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { emptyMemory } from '../../src/views/model/memory.ts';
 import { backupMoment, demoLeader, openHomelab } from './demo-apps.ts';
+import { demoPlanner } from './demo-cluster.ts';
 import { node } from './demo.ts';
 import { Driver, requestsOf } from './driver.ts';
 
@@ -71,14 +72,19 @@ describe('an action', () => {
     ['x R y', ['restartApp', 'photos']],
     ['O y', ['stopApp', 'photos']],
     ['ctrl-d y', ['deleteApp', 'photos']],
-    ['M 1 y', ['volume/photos-db move', 'pi-1']],
-    ['M 2 y', ['volume/photos-db move', 'pi-3']],
     ['b', ['app/photos backup', expect.anything()]],
   ])('%s makes its request with its last key', async (keys, request) => {
     const driver = await onApp('photos');
     const requests = keys.split(' ').map((key) => requestsOf(driver.press(key)));
     expect(requests.flat()).toEqual([request]);
     expect(requests.at(-1)).toHaveLength(1);
+  });
+
+  test('moves an app to a node of the plan', async () => {
+    const driver = await onApp('photos');
+    driver.press('M');
+    await driver.answer(demoPlanner);
+    expect(requestsOf(driver.press('1', 'y'))).toEqual([['volume/photos-db move', 'pi-3']]);
   });
 
   test('on an unfolded service concerns only that service', async () => {

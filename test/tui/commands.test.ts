@@ -5,6 +5,7 @@ import { emptyMemory } from '../../src/views/model/memory.ts';
 import { write } from '../../src/views/model/questions.ts';
 import { parseMemory } from '../../tui/memory-file.ts';
 import { demoStats } from './demo-cluster.ts';
+import { demoPlanner } from './demo-cluster.ts';
 import { node } from './demo.ts';
 import { Driver, requestsOf } from './driver.ts';
 
@@ -62,7 +63,7 @@ describe('writes', () => {
     expect(requestsOf(driver.press('y'))).toEqual(on('abort'));
   });
 
-  test('nodes are cordoned and labelled at once, and drained after a question', () => {
+  test('nodes are cordoned and labelled at once, and drained after a question', async () => {
     const driver = Driver.live();
     driver.press('3');
     expect(requestsOf(driver.press('C'))).toEqual([['cordon', 'pi-1']]);
@@ -71,19 +72,41 @@ describe('writes', () => {
     expect(requestsOf(driver.type(':label pi-1 disk=ssd zone-'))).toEqual([['label', 'pi-1', labels]]);
     expect(requestsOf(driver.type(':label pi-1 disk'))).toEqual([]);
     expect(requestsOf(driver.press('D'))).toEqual([]);
-    expect(driver.row('node/pi-1:')).toMatch(/\d replicas? will move/);
+    expect(requestsOf(driver.press('y'))).toEqual([]);
+    await driver.answer(demoPlanner);
+    expect(driver.row('web/0')).toContain('probably pi-3');
     expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', {}]]);
   });
 
-  test('a drain says what fits no other node, and with a time what that means', () => {
+  test('a drain says what fits no other node, and with a time what that means', async () => {
     const driver = Driver.live();
     driver.press('3');
     driver.type(':drain pi-1 10m');
+    await driver.answer(demoPlanner);
     expect(driver.row('Replicas that are left')).toContain('after 10m will be stopped');
-    expect(driver.row('mail/0:')).toContain('3 node(s) lack the labels');
+    expect(driver.row('mail/0')).toContain('stays: no other node has the label');
     expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', { deadlineSeconds: 600 }]]);
     driver.type(':drain pi-1 soon');
     expect(driver.row('the deadline')).toContain('"soon"');
+  });
+
+  test('a drain that the quorum refuses needs a second confirmation, which forces it', async () => {
+    const driver = Driver.live();
+    driver.type(':drain pi-1');
+    await driver.answer({
+      planDrain: async () => [{ node: 'pi-1', quorum: 'The quorum needs pi-1', departures: [] }],
+    });
+    expect(requestsOf(driver.press('y', 'f'))).toEqual([]);
+    expect(driver.text()).toContain('The quorum needs pi-1');
+    expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', { force: true }]]);
+  });
+
+  test('a drain without a plan promises nothing, and can be confirmed', async () => {
+    const driver = Driver.live();
+    driver.type(':drain pi-1');
+    await driver.answer({ planDrain: () => Promise.reject(new Error('no such route')) });
+    expect(driver.row('no plan')).toContain('no such route');
+    expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', {}]]);
   });
 
   test('labels that people gave are typed over', () => {

@@ -2,6 +2,7 @@
 
 import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/agent/usage.ts';
 import type { ClusterView, LossResponse, PeerView, RevisionView } from '../../src/protocol/api/api.ts';
+import type { Destination, NodeDrain } from '../../src/protocol/api/plans.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Stats } from '../../src/protocol/api/watch.ts';
 import { ago, demoMs, demoObjects, GiB, workload } from './demo.ts';
@@ -92,6 +93,24 @@ export const demoMoves: readonly PlannedMove[] = [
   { service: 'web', index: 2, assignment: 'web-2-r4', from: 'pi-4', to: 'pi-2' },
   { service: 'api', index: 3, assignment: 'api-3-r6', from: 'pi-4', to: 'pi-1' },
 ];
+
+/** The leader's plans for the demo. */
+export const demoPlanner = {
+  planRebalance: async () => ({ moves: demoMoves }),
+  planDrain: async ([node = '']: readonly string[]): Promise<readonly NodeDrain[]> => [
+    {
+      node,
+      departures: [
+        { kind: 'replica', name: 'web/0', to: 'pi-3' },
+        { kind: 'replica', name: 'mail/0', obstacle: 'no other node has the label disk=hdd' },
+      ],
+    },
+  ],
+  planMove: async (volumes: readonly string[]): Promise<readonly Destination[]> =>
+    [{ node: 'pi-1', obstacle: 'pi-1 is cordoned' }, { node: 'pi-3' }].map((one) =>
+      Object.assign(one, { from: ['pi-2'], volumes, services: [] }),
+    ),
+};
 
 const MiB = 2 ** 20;
 /** Fifteen minutes, ten seconds apart, with a burst at the end of the first third. */

@@ -4,7 +4,6 @@ import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
-import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { emptyMemory } from '../../src/views/model/memory.ts';
 import type { Effect, Key } from '../../src/views/model/messages.ts';
@@ -14,7 +13,6 @@ import type { TuiEffect, TuiInput } from '../../tui/model/reads.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { performRead } from '../../tui/reading.ts';
 import {
-  demoMoves,
   demoNodeHistory,
   demoPlacement,
   demoRevisions,
@@ -28,8 +26,6 @@ export class Driver {
   readonly effects: Effect[] = [];
   /** Those of the last list. */
   objects: readonly OrionObject[] = [];
-  /** What the leader would move now. */
-  moves: readonly PlannedMove[] = demoMoves;
   /** What the loss of any node would mean. */
   loss: LossResponse = { placement: demoPlacement };
   readonly #model: Model;
@@ -71,7 +67,6 @@ export class Driver {
       if (effect.kind === 'loss')
         this.take({ kind: 'loss', node: effect.node, response: { value: this.loss } });
       if (effect.kind === 'usage') this.#deliverUsage(effect.query);
-      if (effect.kind === 'moves') this.take({ kind: 'moves', response: { value: this.moves } });
     }
     return effects;
   }
@@ -82,6 +77,12 @@ export class Driver {
     for (const { read } of this.#reads.splice(0))
       this.take(await performRead(read, client as OrionClient, signal));
     this.canvas();
+  }
+
+  /** As `respond`, but only to the dialog that waits for a plan. */
+  async answer(client: object): Promise<void> {
+    this.#reads.splice(0, Infinity, ...this.#reads.filter(({ read }) => read.what === 'next'));
+    await this.respond(client);
   }
 
   #deliverUsage({ now, history }: UsageQuery): void {

@@ -9,6 +9,7 @@ import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
 import { demoLeader, openHomelab } from './demo-apps.ts';
+import { demoPlanner } from './demo-cluster.ts';
 import { demoJobs } from './demo-jobs.ts';
 import { addVolumes } from './demo-volumes.ts';
 import { metadata, node } from './demo.ts';
@@ -197,10 +198,11 @@ function expectGolden(name: string, driver: Driver): void {
   expect(readFileSync(fileOf(name), 'utf8')).toBe(text);
 }
 
-test.each(screens)('the screen $name is as it was', ({ name, options = {}, keys, blank, after }) => {
+test.each(screens)('the screen $name is as it was', async ({ name, options = {}, keys, blank, after }) => {
   const driver = blank === true ? new Driver(options) : Driver.live(options);
   driver.press(...keys.split(' ').filter((key) => key !== ''));
   after?.(driver);
+  await driver.answer(demoPlanner);
   expectGolden(name, driver);
 });
 

@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { StatusFeed } from '../../src/views/live/status-feed.ts';
 import type { Input } from '../../src/views/model/messages.ts';
+import { demoPlanner } from './demo-cluster.ts';
 import { addVolumes, demoVolumes } from './demo-volumes.ts';
 import { demoObjects } from './demo.ts';
 import { Driver, requestsOf } from './driver.ts';
@@ -69,10 +70,13 @@ test('the list of apps names the hold on an app', () => {
   expect(driver.row('importing')).toContain('copying the last changes');
 });
 
-test('a move proposes a holder, and asks', () => {
+test('a move offers only the nodes that the leader accepts, and asks', async () => {
   const driver = showing(':volumes');
-  expect(requestsOf(driver.press('M', 'enter'))).toEqual([]);
-  expect(requestsOf(driver.press('y'))).toEqual([['volume/db move', 'pi-2']]);
+  driver.press('M');
+  await driver.answer(demoPlanner);
+  expect(driver.text()).toMatch(/pi-1 is cordoned[^]*1 pi-3/);
+  expect(requestsOf(driver.press('2', 'y', '1'))).toEqual([]);
+  expect(requestsOf(driver.press('y'))).toEqual([['volume/db move', 'pi-3']]);
 });
 
 test('an unavailable volume is a problem on the first page', () => {
@@ -84,19 +88,6 @@ test('the plan without a node lists its volumes', () => {
   driver.loss = { placement: [], volumes: [{ name: 'db', outcome: 'lost', text: 'has no copy' }] };
   driver.press('L');
   expect(driver.row('volume/db')).toMatch(/nowhere +has no copy/);
-});
-
-test('the question of a drain does not claim that the users of a volume fit nowhere', () => {
-  const driver = showing(':nodes');
-  const api = demoObjects.find((one) => one.kind === 'Service' && one.metadata.name === 'api');
-  if (api?.kind !== 'Service') throw new Error('the demo has no service api');
-  const metadata = { ...api.metadata, resourceVersion: '18235' };
-  const object = { ...api, metadata, spec: { ...api.spec, volumes: [{ volume: 'db' }] } };
-  driver.take({ kind: 'changes', changes: [{ type: 'MODIFIED', object }], resourceVersion: '18235' });
-  driver.loss = { placement: [{ service: 'api', index: 0, node: null, reason: 'its data is on pi-1' }] };
-  driver.press('D');
-  expect(driver.text()).toContain('1 volume will move without loss');
-  expect(driver.text()).toContain('every other replica that moves fits');
 });
 
 test('the feed polls only while there are volumes, and survives a failed request', async () => {

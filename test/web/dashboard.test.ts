@@ -399,10 +399,10 @@ journey(
       await guest.close();
     });
 
-    step('a drain says whether the replicas have room, and empties the node', async () => {
+    step('a drain says where the replicas will go, and empties the node', async () => {
       await visit(page, '/nodes/node-3');
       await button(page, 'Drain').click();
-      await expectText('every replica that moves fits on another node', dialog());
+      await expectText(/\w+\/\d moves to another node, probably node-[12]/, dialog());
       expect(await violations(page)).toEqual([]);
       await button(page, 'Drain node/node-3').click();
       await expectText(/^drained$/);
@@ -410,14 +410,17 @@ journey(
       await button(page, 'Cordon').waitFor();
     });
 
-    step('a rebalance shows its moves, and makes them', async () => {
+    step('a rebalance shows its moves, and makes them although the page is reloaded', async () => {
       await until('a move is due', async () => (await shop.client.planRebalance()).moves.length > 0);
       await visit(page, '/nodes');
       await button(page, 'Rebalance').click();
       await expectText('to node-3', dialog());
       await button(dialog(), 'Rebalance').click();
-      await expectText('Keep this tab open');
-      await button(page, 'Stop after this move').waitFor({ state: 'detached' });
+      await button(page, 'Stop after this move').waitFor();
+      await page.reload();
+      await until('the rebalance is complete', async () =>
+        (await shop.client.listAll('events')).items.some(({ spec }) => spec.reason === 'Rebalanced'),
+      );
       expect((await shop.client.planRebalance()).moves).toEqual([]);
     });
 

@@ -75,12 +75,12 @@ journey(
       expect([(await rig.volume('notes')).status.node, await rig.notes('notes')]).toEqual([holder, ['one']]);
     });
 
-    step('a move goes to the proposed holder', async () => {
+    step('the page of the volume moves it to its holder', async () => {
       const { page } = tab;
-      const [holder] = (await rig.untilCopied('notes')).status.holders ?? [];
+      const [holder = ''] = (await rig.untilCopied('notes')).status.holders ?? [];
       await visit(page, '/volumes/notes');
       await button(page, 'Move').click();
-      await page.getByRole('dialog').getByRole('textbox').press('Enter');
+      await button(page, holder).click();
       await button(page, 'Move volume/notes').click();
       await rig.untilVolume('notes', 'has moved', ({ node }) => node === holder);
       expect(await rig.notes('notes')).toEqual(['one']);

@@ -141,7 +141,7 @@ function paintFoot(
       return;
     }
     case 'ask':
-      return put([span(' '), ...choicesOf(mode.question, facts.world.plans)]);
+      return put([span(' '), ...choicesOf(mode.question)]);
     default:
       if (flash === undefined) return put(hintLine(facts.hints, at.width));
       return paintFlash(canvas, flash, at);

@@ -13,6 +13,7 @@ import { paintQuestion } from '../../src/views/model/dialog.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Input, Now } from '../../src/views/model/messages.ts';
+import { rebalanceNote } from '../../src/views/model/rebalance.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { takeInput } from '../../src/views/model/take-input.ts';
 import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';
@@ -233,11 +234,7 @@ export class Model {
       const { question, scroll } = state.mode;
       const cluster = federatedName(state.world, options.member);
       const title = cluster === undefined ? question.title : `${cluster}: ${question.title}`;
-      paintQuestion(
-        canvas,
-        { ...question, title },
-        { plans: state.world.plans, glyphs: state.glyphs, scroll },
-      );
+      paintQuestion(canvas, { ...question, title }, { glyphs: state.glyphs, scroll });
     }
     return canvas;
   }
@@ -299,7 +296,7 @@ export class Model {
   #note(): string | undefined {
     const { place, world } = this.#state;
     const { logs } = place;
-    if (logs === undefined) return world.rebalance.note;
+    if (logs === undefined) return rebalanceNote(world);
     const how = logs.following ? 'following' : 'paused';
     const end = logs.ended === undefined ? how : (logs.ended.error ?? 'ended');
     return `${logs.before === undefined ? '' : 'before its last start, '}${logs.lines.length} lines, ${end}${logs.wrapped ? ', wrapped' : ''}`;

@@ -106,7 +106,6 @@ export class State {
   effect(effect: TuiEffect): void {
     const { plans } = this.world;
     if (effect.kind === 'loss') plans.losses.set(effect.node, undefined);
-    if (effect.kind === 'moves') plans.moves = undefined;
     this.#effects.push(effect);
   }
 
@@ -126,9 +125,7 @@ export class State {
       case 'logs':
         return this.#openLogs(outcome);
       case 'ask':
-        this.#ask(outcome.question);
-        for (const effect of outcome.effects ?? []) this.effect(effect);
-        return;
+        return this.#ask(outcome.question);
       case 'prompt': {
         const { title, text, onText } = outcome;
         this.mode = { kind: 'prompt', title, editor: { text, at: text.length }, onText };
@@ -143,9 +140,6 @@ export class State {
         return setFilter(this.place.list, outcome.text);
       case 'say':
         return this.say(outcome.text, outcome.tone);
-      case 'halt':
-        this.world.rebalance.stop();
-        return this.say('the rebalance stopped; the cluster completes the current move', 'warn');
       default:
         return unreachable(outcome);
     }

@@ -1,7 +1,7 @@
 // Handles keys while the user types a line or a confirmation is open.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { keyedOptions, writesOf } from '../../src/views/model/dialog.ts';
+import { keyedOptions } from '../../src/views/model/dialog.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
 import { type Outcome, say } from '../../src/views/model/outcome.ts';
 import { runCommand, verbs } from '../../src/views/model/verbs.ts';
@@ -139,13 +139,10 @@ function inQuestion(state: State, { question, scroll }: Of<'ask'>, key: string):
     state.mode = browse;
     state.settle(option.outcome());
   } else if (key === 'y' || key === 'Y') {
-    const writes = writesOf(question, state.world.plans);
+    const { writes } = question;
     if (writes.length === 0) return;
     state.mode = browse;
-    for (const write of writes) {
-      if (write.move !== undefined) state.world.rebalance.start();
-      state.effect({ kind: 'write', write });
-    }
+    for (const write of writes) state.effect({ kind: 'write', write });
     state.place.list.marks.clear();
   } else if (key === 'n' || key === 'N' || key === 'escape' || key === 'ctrl-c' || key === 'q') {
     state.mode = browse;

@@ -1,16 +1,19 @@
 // Carries out the outcome of an action: a navigation, a confirmation, a write or a message.
 
 import type { VNode } from 'preact';
-import { writesOf } from '../../src/views/model/dialog.ts';
+import { useEffect } from 'preact/hooks';
 import type { Effect } from '../../src/views/model/messages.ts';
 import type { Option, Outcome, Question } from '../../src/views/model/outcome.ts';
+import { valueOf } from '../../src/views/model/response.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
+import { useOnce } from '../live/once.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
+import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
-import { Close } from '../ui/notices.tsx';
+import { Close, Pending } from '../ui/notices.tsx';
 import { prose } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { editProgram } from './forms.tsx';
@@ -33,23 +36,13 @@ export function settle(outcome: Outcome | undefined): void {
       navigate(logsPath(outcome.service, outcome.replica));
       break;
     case 'ask':
-      outcome.effects?.forEach(perform);
-      openDialog(outcome.question.title, () =>
-        outcome.question.options === undefined ? (
-          <Confirmation question={outcome.question} />
-        ) : (
-          <Choice options={outcome.question.options} />
-        ),
-      );
+      openDialog(outcome.question.title, () => contentOf(outcome.question));
       break;
     case 'prompt':
       openDialog(outcome.title, () => <Prompt {...outcome} />);
       break;
     case 'do':
       outcome.effects.forEach(perform);
-      break;
-    case 'halt':
-      store.world.rebalance.stop();
       break;
     case 'say':
       toast.set(outcome);
@@ -58,14 +51,51 @@ export function settle(outcome: Outcome | undefined): void {
   }
 }
 
+function contentOf(question: Question): VNode {
+  const { next, options, writes } = question;
+  if (next !== undefined) return <Preparation question={question} next={next} />;
+  return options === undefined && writes.length > 0 ? (
+    <Confirmation question={question} />
+  ) : (
+    <Choice question={question} />
+  );
+}
+
+/** Waits for the leader's plan, and then gives way to the dialog that shows it. */
+function Preparation({
+  question,
+  next,
+}: {
+  readonly question: Question;
+  readonly next: NonNullable<Question['next']>;
+}): VNode {
+  const response = useOnce((signal) => next(client, signal), question);
+  useEffect(() => settle(valueOf(response)), [response]);
+  return (
+    <>
+      <Pending response={response} text={question.lines[0]?.text ?? ''} />
+      <Close />
+    </>
+  );
+}
+
+const Effects = ({ lines }: Pick<Question, 'lines'>): VNode => (
+  <div id="effects" hidden={lines.length === 0}>
+    {lines.map((line) => (
+      <p>{prose([line])}</p>
+    ))}
+  </div>
+);
+
 function pick({ outcome }: Option): void {
   closeDialog();
   settle(outcome());
 }
 
-function Choice({ options }: { readonly options: readonly Option[] }): VNode {
+function Choice({ question: { lines, options = [] } }: { readonly question: Question }): VNode {
   return (
     <>
+      <Effects lines={lines} />
       <p class="row">
         {options.map((option) => (
           <button key={option.label} onClick={() => pick(option)}>
@@ -85,14 +115,6 @@ function perform(effect: Effect): void {
       toast.set({ text: `${effect.write.what}…`, tone: 'dim', isPending: true });
       feed?.write(effect.write);
       break;
-    case 'loss':
-      world.plans.losses.delete(effect.node);
-      feed?.loadLoss(effect.node);
-      break;
-    case 'moves':
-      world.plans.moves = undefined;
-      feed?.loadMoves();
-      break;
     case 'edit':
       editProgram(world.services.get(effect.service));
       break;
@@ -105,33 +127,22 @@ function perform(effect: Effect): void {
 
 /** The focus starts on Back, so that a stray Enter destroys nothing. */
 function Confirmation({ question }: { readonly question: Question }): VNode {
-  const { plans, rebalance } = store.world;
-  const writes = writesOf(question, plans);
   const confirm = (): void => {
     closeDialog();
-    if (writes.some(({ move }) => move !== undefined)) rebalance.start();
-    for (const write of writes) perform({ kind: 'write', write });
+    for (const write of question.writes) perform({ kind: 'write', write });
   };
   const onKeyDown = ({ key }: KeyboardEvent): void => {
-    if (key === 'y' && writes.length > 0) confirm();
+    if (key === 'y') confirm();
     if (key === 'n') closeDialog();
   };
   return (
     <>
-      <div id="effects" aria-live="polite">
-        {[...question.lines, ...(question.planned?.(plans).lines ?? [])].map((line) => (
-          <p>{prose([line])}</p>
-        ))}
-      </div>
+      <Effects lines={question.lines} />
       <footer class="row" onKeyDown={onKeyDown}>
         <button aria-describedby="effects" onClick={closeDialog}>
           Back
         </button>
-        <button
-          class={question.isHarmless ? 'primary' : 'danger'}
-          disabled={writes.length === 0}
-          onClick={confirm}
-        >
+        <button class={question.isHarmless ? 'primary' : 'danger'} onClick={confirm}>
           {question.title}
         </button>
       </footer>

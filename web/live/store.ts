@@ -1,7 +1,7 @@
 // The cluster as the page knows it: the terminal UI's model, kept current by one watch.
 //
 // S1. Changes enter the model at once, but renders are paced: the busier the cluster, the longer the pause between two.
-// S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
+// S2. A hidden tab has no watch and no timer. It lists the objects again when it is shown.
 
 import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
 import { federatedName } from '../../src/views/federation/name.ts';
@@ -31,7 +31,7 @@ class Store {
   freshness = new Freshness(performance.now());
   /** Rises whenever views should render. */
   readonly frame = new Signal(0);
-  /** Results of writes, and the next steps of a rebalance. */
+  /** Results of writes, and the end of a rebalance. */
   readonly outcome = new Signal<Outcome | undefined>(undefined);
   /** Undefined while the tab is idle (S2). */
   feed: Feed | undefined;
@@ -83,7 +83,7 @@ class Store {
   }
 
   readonly #tick = (): void => {
-    if (document.hidden && !this.world.rebalance.isRunning) this.#pause();
+    if (document.hidden) this.#pause();
     else if (this.feed === undefined) this.#resume();
     else this.#invalidate(); // ages grow without any input
   };

@@ -11,7 +11,10 @@ import { store } from '../live/store.ts';
 import { appPath, logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { volumeText } from '../ui/text.tsx';
+import { commandsOfApp, typedAppCommand } from './palette-apps.ts';
 import { commandsOf, mayOpen, sections } from './sections.ts';
+
+export { loadVerdicts } from './palette-apps.ts';
 
 const shownMax = 9;
 /** Users find these through their service or job. */
@@ -37,18 +40,21 @@ function allEntries(): readonly Entry[] {
       .flatMap((kind) => Array.from(objects[kind].keys(), (name) => ({ kind, name }))),
     ...(cluster?.peers ?? []).map(({ id }): Ref => ({ kind: 'Peer', name: id })),
   ];
+  const apps = appNamesOf([...services.values(), ...objects.Job.values()]);
   return [
     ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
     ...refs.map((ref) => link(nameOf(ref), ref.kind, pathOf(ref))),
-    ...appNamesOf([...services.values(), ...objects.Job.values()]).map((name) =>
-      link(name, 'App', appPath(name)),
-    ),
+    ...apps.map((name) => link(name, 'App', appPath(name))),
     ...[...services.keys()]
       .filter((name) => mayDo({ kind: 'Service', name }, 'logs'))
       .map((name) => link(`Logs ${name}`, 'Service', logsPath(name))),
+    ...apps.map((name) => link(`Logs ${name}`, 'App', appPath(name, 'logs'))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>
       commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${nameOf(ref)}`, run, hint: ref.kind })),
+    ),
+    ...apps.flatMap((name) =>
+      commandsOfApp(name).map(({ label, run }) => ({ label: `${label} ${name}`, run, hint: 'App' })),
     ),
   ];
 }
@@ -73,6 +79,16 @@ export function search(text: string): readonly Entry[] {
     )
     .sort((a, b) => isExact(b) - isExact(a))
     .slice(0, shownMax);
+  // A name without `app/` is that of a service or job first, as in the terminal UI.
+  const isOther =
+    verb !== undefined &&
+    objectNames(store.world).some(
+      ({ short, ref }) => short === words[1] && ['Service', 'Job'].includes(ref.kind),
+    );
+  const ofApp =
+    isOther || found.some((one) => isExact(one) && one.hint === 'App') ? undefined : typedAppCommand(words);
+  if (ofApp !== undefined)
+    return [{ ...ofApp, hint: 'App' }, ...found.filter(({ label }) => label !== ofApp.label)];
   // A complete command line comes first: `cordon pi-1` must never pick "Uncordon pi-1" or "Cordon pi-10".
   const isComplete = found.length === 0 || entries.some(({ label }) => label === words[1]);
   if (verb === undefined || !isComplete || found.some(isExact)) return found;

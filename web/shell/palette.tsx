@@ -22,7 +22,9 @@ function Palette(): VNode {
   const [finder, setFinder] = useState<Awaited<ReturnType<typeof loadFinder>> | null>();
   const loading = useMemo(() => loadFinder().catch(() => null), []);
   useLayoutEffect(() => void loading.then(setFinder), [loading]);
-  const entries = useMemo(() => finder?.search(text) ?? [], [finder, text]); // the list must not move under the user's hand
+  const [hasVerdicts, setHasVerdicts] = useState(false);
+  useLayoutEffect(() => void finder?.loadVerdicts().then(() => setHasVerdicts(true)), [finder]);
+  const entries = useMemo(() => finder?.search(text) ?? [], [finder, text, hasVerdicts]); // the list must not move under the user's hand
   useLayoutEffect(() => {
     document.querySelector(`#entry-${index}`)?.scrollIntoView({ block: 'nearest' });
   }, [index]);

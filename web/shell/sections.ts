@@ -4,7 +4,7 @@ import { type FunctionComponent, h } from 'preact';
 import type { Role } from '../../src/model/security/roles.ts';
 import type { Area } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
-import { rebalance } from '../../src/views/kinds/node-actions.ts';
+import { rebalance } from '../../src/views/model/rebalance.ts';
 import type { KindName } from '../../src/views/model/refs.ts';
 import type { Command } from '../actions/commands.ts';
 import {

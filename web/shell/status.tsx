@@ -1,10 +1,13 @@
 // Shows how current the page is: the connected peer, the age of the data, and cluster warnings.
 
 import type { VNode } from 'preact';
+import { send } from '../../src/views/model/questions.ts';
+import { rebalanceNote, stopRebalance } from '../../src/views/model/rebalance.ts';
 import { printable } from '../../src/views/text.ts';
 import { settle } from '../actions/settle.tsx';
 import { member } from '../federation/member.ts';
 import { store } from '../live/store.ts';
+import { may } from '../session/session.ts';
 import { capitalized } from '../ui/text.tsx';
 
 /** The member list may name a peer with another scheme than the page uses. */
@@ -43,14 +46,16 @@ export function Banners(): VNode {
   const patienceMs = freshness.isFirstAttempt ? loadingMs.firstAttempt : loadingMs.later;
   const isLoading = world.stats === undefined && freshness.ageMs(nowMs) < patienceMs;
   const banner = isLoading ? undefined : freshness.banner(nowMs, peerName);
-  const { note } = world.rebalance;
+  const note = rebalanceNote(world);
   return (
     <>
       {banner && <p class={`notice banner ${banner.tone}`}>{printable(banner.text)}</p>}
       {note && (
         <p class="notice accent row spread">
-          {capitalized(note)}. Keep this tab open.
-          <button onClick={() => settle({ kind: 'halt' })}>Stop after this move</button>
+          {capitalized(note)}.
+          {may('admin') && (
+            <button onClick={() => settle(send([stopRebalance]))}>Stop after this move</button>
+          )}
         </p>
       )}
     </>

@@ -1,6 +1,6 @@
 // The last step of protecting an app without its file: its volumes fail over by themselves. It restarts nothing.
 
-import { type AppMembers, volumesOfApp } from '../../model/apps.ts';
+import { type AppMembers, appNamed, volumesOfApp } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { imageSettingsOf } from '../../model/services/image-volumes.ts';
 import { impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
@@ -11,6 +11,14 @@ import { same } from '../../server/state/same.ts';
 
 const withFailover = <Settings extends VolumeSettings>(settings: Settings): Settings =>
   lacksFailoverSetting(settings) ? { ...settings, failover: automaticFailover } : settings;
+
+/** Skips an app that has been deleted. */
+export function protectApps(overlay: Overlay, names: readonly string[]): void {
+  for (const name of names) {
+    const app = appNamed(name, [...overlay.services(), ...overlay.jobs()]);
+    if (app !== undefined) protectApp(overlay, app);
+  }
+}
 
 export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
   const changes: ObjectChange[] = [];

@@ -29,7 +29,7 @@ export const appSpec = {
   },
 } as const satisfies Spec;
 
-interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'memory' | 'spareBytesOf'> {
+export interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'memory' | 'spareBytesOf'> {
   readonly findImages: ImageFinder;
   readonly findShares?: () => Promise<NonNullable<SurvivalFacts['shares']>>;
 }
@@ -56,7 +56,7 @@ export const appPorts = (parts: AppParts): Pick<Ports, 'planAppLoss'> => ({
     context.turns.run(planAppLoss(node, await gatherFacts(parts, context))),
 });
 
-async function gatherFacts(
+export async function gatherFacts(
   { findImages, findShares, ...parts }: AppParts,
   { controlPlane, planner }: PlanningContext,
   app?: string,

@@ -43,6 +43,7 @@ import { type CommandOf, notFound, refused, stale } from '../../server/state/app
 import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { protectApps } from '../app-actions/apply-protect.ts';
 import { showPaths, mountConvertedVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
@@ -122,7 +123,7 @@ function outageFields(command: Begin): Pick<VolumeOperation, 'isOwnerOutdated' |
 
 function beginConversion(
   overlay: Overlay,
-  { id, app, to, volumes }: CommandOf<'volume.convert'>,
+  { id, app, to, volumes, protects }: CommandOf<'volume.convert'>,
 ): ApplyResult {
   const blocked = (obstacle: string): ApplyResult =>
     refused('CONFLICT', ['conversion-blocked', app, ['detail', obstacle]]);
@@ -134,8 +135,8 @@ function beginConversion(
       return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
     if (phase === 'ready' && !isRefillable(volume)) return blocked(`the volume ${name} has data already`); // N3 of conversion.ts
     if ((volume.metadata.owner ?? app) !== app) return blocked(`the volume ${name} belongs to another app`);
-    const conversion = { app, ...original };
-    const operation = { id, kind: 'import', to, step: 'preparing', since: overlay.time, conversion } as const;
+    const work = { conversion: { app, ...original }, ...(protects && { protects }) };
+    const operation = { id, kind: 'import', to, step: 'preparing', since: overlay.time, ...work } as const;
     putOperation(overlay, volume, operation);
     filled.push({ ...volume, status: { ...volume.status, operation } });
   }
@@ -148,6 +149,18 @@ function beginConversion(
   preemptUpdates(overlay, 'restore', scopeOfVolumes(filled, overlay), 'the app is being protected');
   return { kind: 'done' };
 }
+
+/** For a plan: begins a conversion and commits it, as if its data had been copied. */
+export function convertAtOnce(overlay: Overlay, command: CommandOf<'volume.convert'>): ApplyResult {
+  const result = beginConversion(overlay, command);
+  const volumes = volumesInOperation(overlay, command.id);
+  const operation = volumes[0]?.status.operation;
+  if (result.kind === 'refused' || operation === undefined) return result;
+  return complete(overlay, { ...operation, step: 'finishing', volumes }, { generations: {} });
+}
+
+const volumesInOperation = (overlay: Overlay, id: string): readonly Volume[] =>
+  overlay.volumes().filter(({ status }) => status.operation?.id === id);
 
 const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
   groupOf(groupsOf(overlay), volume.metadata.name)?.volumes ?? [volume];
@@ -260,8 +273,7 @@ function inStep<Command extends OperationStep>(
     const operation = overlay.get('volume', command.name)?.status.operation;
     if (operation?.id !== command.id || !steps.includes(operation.step))
       return stale(`the operation of volume "${command.name}" has changed`);
-    const volumes = overlay.volumes().filter(({ status }) => status.operation?.id === command.id);
-    return apply(overlay, { ...operation, volumes }, command);
+    return apply(overlay, { ...operation, volumes: volumesInOperation(overlay, command.id) }, command);
   };
 }
 
@@ -310,12 +322,19 @@ function commit(
   running: ActiveOperation,
   command: CommandOf<'volume.commit'>,
 ): ApplyResult {
-  const { generations } = command;
-  const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
-  const obstacle = obstacleToOperation(running, overlay) ?? obstacleToPlannedVersion(overlay, volumes); // X5
-  if (obstacle !== undefined) return abort(overlay, running, obstacle);
+  const obstacle =
+    obstacleToOperation(running, overlay) ?? obstacleToPlannedVersion(overlay, running.volumes); // X5
+  return obstacle === undefined ? complete(overlay, running, command) : abort(overlay, running, obstacle);
+}
+
+/** What the agents have reported of the last step. */
+type Reported = Pick<CommandOf<'volume.commit'>, 'generations' | 'readAt' | 'marks'>;
+
+function complete(overlay: Overlay, running: ActiveOperation, reported: Reported): ApplyResult {
+  const { generations } = reported;
+  const { id, kind, to, step, volumes, protects = [] } = running;
   const app = convertedAppOf(volumes);
   if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
   // An undo may run without a user.
@@ -346,7 +365,8 @@ function commit(
       message: `it was ${participles[kind]} ${where}`,
     });
   }
-  if (app !== undefined) mountConvertedVolumes(overlay, app, originalsOf(overlay, running, command));
+  if (app !== undefined) mountConvertedVolumes(overlay, app, originalsOf(overlay, running, reported));
+  protectApps(overlay, protects);
   const actor = volumes.map(({ status }) => status.operation?.version?.actor).find(Boolean);
   changeVersion(overlay, versionChangesOf(volumes), to, actor);
   resumeApp(overlay, { kind: 'volumes', volumes, node: to });
@@ -356,7 +376,7 @@ function commit(
 const originalsOf = (
   { time, level }: Overlay,
   { to, volumes }: ActiveOperation,
-  { readAt = {}, marks = {} }: CommandOf<'volume.commit'>,
+  { readAt = {}, marks = {} }: Reported,
 ): ReadonlyMap<string, Original> =>
   new Map(
     volumes.flatMap(({ metadata: { name }, status: { operation } }) =>
@@ -383,7 +403,7 @@ const originalsOf = (
  */
 function abort(
   overlay: Overlay,
-  { id, kind, to, step, volumes }: ActiveOperation,
+  { id, kind, to, step, volumes, protects }: ActiveOperation,
   reason: string,
 ): ApplyResult {
   const error = reason.slice(0, volumeLimits.errorCharsMax);
@@ -399,6 +419,16 @@ function abort(
     const node = convertedAppOf(volumes) === undefined ? (volume.status.node ?? '') : to;
     if (step !== 'preparing') resumeApp(overlay, { kind: 'volumes', volumes, node });
   }
+  // The volumes belong to no app yet, and the user may have left.
+  const [lead] = protects === undefined ? [] : overlay.membersOf(convertedAppOf(volumes) ?? '');
+  if (lead !== undefined)
+    recordEvent(overlay, {
+      regarding: { kind: 'Service', name: lead.metadata.name, uid: lead.metadata.uid },
+      type: 'Warning',
+      reason: 'ProtectionFailed',
+      message: `its app was not protected, and runs on its data as before: ${error}`,
+      source: 'scheduler',
+    });
   return { kind: 'done' };
 }
 

@@ -40,6 +40,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
   'volume.convert': {
     volumes: () => ['import-needs-admin'],
     app: 'developer',
+    protects: 'developer',
     id: 'developer',
     to: 'developer',
   },

@@ -140,9 +140,16 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     async ({ context, request, reply, params: { name }, readQuery, readBody, commit }) => {
       if (!nameSchema.safeParse(name).success)
         throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
-      const { node, volumes } = await readBody();
+      const { node, volumes, protects } = await readBody();
       const id = originOf(request).operation;
-      const command = { kind: 'volume.convert', id, app: name, to: node, volumes } as const;
+      const command = {
+        kind: 'volume.convert',
+        id,
+        app: name,
+        to: node,
+        volumes,
+        ...(protects && { protects }),
+      } as const;
       if (flag(readQuery(), 'dryRun')) accepted((await context.controlPlane.dryRun(command)).result);
       else await commit(command);
       return sendJson(reply, 202, { id });

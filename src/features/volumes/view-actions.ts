@@ -1,13 +1,13 @@
 // The actions on volumes. A row shows the progress of their work, and a message its result.
 
 import type { Node, Volume } from '../../model/objects.ts';
-import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { confirmedFailover, failoverTarget, failoverWarning } from '../../views/explain/volume-text.ts';
 import type { KindAction, Names } from '../../views/kinds/kind-view.ts';
 import type { Write } from '../../views/model/messages.ts';
 import { type Outcome, say } from '../../views/model/outcome.ts';
 import { ask, deleteAction, line, send, write } from '../../views/model/questions.ts';
 import type { World } from '../../views/model/world.ts';
+import { moveData } from '../../views/volumes/move.ts';
 import { volumeNamesIn } from '../../views/volumes/volume-names.ts';
 
 const hasOutage = ({ status }: Volume): boolean => status.outage !== undefined;
@@ -56,7 +56,7 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     role: 'developer',
     ability: 'place',
     label: (one, world) => (isUp(one, world) ? 'Move' : undefined),
-    run: onOne(move),
+    run: onOne(({ metadata: { name } }, world) => moveData(labelOf(name, world), [name], world)),
   },
   {
     key: 'F',
@@ -73,34 +73,6 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     label: ({ status }) => (status.usedBy.length === 0 ? 'Delete' : undefined),
   },
 ];
-
-function move(volume: Volume, world: World): Outcome {
-  const {
-    metadata: { name },
-    status,
-  } = volume;
-  const label = labelOf(name, world);
-  const onText = (text: string): Outcome => {
-    const to = text.trim();
-    if (!world.nodes.has(to)) return say(`there is no node "${to}"`);
-    if (to === status.node) return say(`${label} is on ${to} already`);
-    const users = status.usedBy.join(', ');
-    return ask(
-      `Move ${label}`,
-      [
-        line(`${label} moves from ${status.node} to ${to}. No write is lost.`),
-        ...(users === '' ? [] : [line(`These restart there, with all their volumes: ${users}`, 'warn')]),
-      ],
-      [write(`move ${label} to ${to}`, (client) => client.volume(name).move(to), done)],
-    );
-  };
-  return {
-    kind: 'prompt',
-    title: `Move ${volumeNamesIn(world).of(name)} to node`,
-    text: currentMirrorOf(volume) ?? status.holders?.[0] ?? '',
-    onText,
-  };
-}
 
 export function failover(volume: Volume, world: World): Outcome {
   const { name } = volume.metadata;

@@ -35,6 +35,12 @@ export const convertBodySchema = z.strictObject({
     .max(conversionLimits.originalsMax)
     .refine((all) => new Set(all.map(({ volume }) => volume)).size === all.length, 'a volume is listed twice')
     .describe('They change together.'),
+  protects: z
+    .array(nameSchema)
+    .max(conversionLimits.originalsMax)
+    .readonly()
+    .optional()
+    .describe('The apps that get automatic failover when it succeeds. Absent: none.'),
 });
 
 const pathSchema = z

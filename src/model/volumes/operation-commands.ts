@@ -72,6 +72,8 @@ export type OperationCommand =
       readonly app: string;
       readonly to: string;
       readonly volumes: readonly Converted[];
+      /** The apps that its commit protects. */
+      readonly protects?: readonly string[];
     }
   /** Sets what the converted paths of an app show. */
   | ({ readonly kind: 'volume.showPaths'; readonly app: string } & ShowPathsBody)

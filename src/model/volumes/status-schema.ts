@@ -185,6 +185,11 @@ export const operationSchema = z.strictObject({
   since: time.describe('When the step began.'),
   source: dataSourceSchema.optional().describe('Of a restore or an import.'),
   conversion: conversionSchema.optional().describe('Of an import by `orion start`, instead of `source`.'),
+  protects: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe('The apps that get automatic failover when the conversion succeeds.'),
   isForDrain: z
     .literal(true)
     .optional()

@@ -16,6 +16,7 @@ export interface Deadline {
 
 /** The leader waits up to 3 s for the images of nodes, and then plans. */
 const survival = { ms: 8_000 };
+const plan = { ...survival, changesNothing: true } as const;
 /** An agent looks for the backup target, and then lists the backups. */
 const history = { ms: 95_000 };
 /** An agent masks the logs. */
@@ -28,6 +29,9 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'GET /api/apps': survival,
   'GET /api/apps/{name}': survival,
   'GET /api/nodes/{name}/loss': survival,
+  'POST /api/plans/drain': plan,
+  'POST /api/plans/move': plan,
+  'POST /api/plans/protection': plan,
   'GET /api/assignments/{name}/metrics': { ms: 11_000 },
   'POST /api/apps/{name}/compose-data': { ms: 50_000, changesNothing: true },
   'POST /api/nodes/{name}/survey': { ms: 50_000, changesNothing: true },

@@ -35,6 +35,7 @@ import {
   securityResponseSchema,
 } from './machines.ts';
 import { auditResponseSchema, operationSchema } from './operations.ts';
+import { drainPlanSchema, movePlanSchema, protectionPlanSchema } from './plans.ts';
 import { problemSchema } from './problem-schema.ts';
 import { rebalanceResponseSchema } from './rebalance.ts';
 import { type BodyName, bodySchemas } from './request-bodies.ts';
@@ -69,6 +70,9 @@ const responseSchemas = {
   Ejection: ejectionSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
+  DrainPlan: drainPlanSchema,
+  MovePlan: movePlanSchema,
+  ProtectionPlan: protectionPlanSchema,
   RevisionList: revisionListSchema,
   LiveAnswer: liveResponseSchema,
   ReadyAnswer: readyResponseSchema,

@@ -20,6 +20,7 @@ import {
 } from './machines.ts';
 import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { addSchema } from './members.ts';
+import { drainPlanBodySchema, movePlanBodySchema, protectionPlanBodySchema } from './plans.ts';
 import { moveBodySchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
 import { secretBodySchema, stagedSchema } from './secrets.ts';
@@ -77,6 +78,9 @@ export const bodySchemas = {
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),
   DrainBody: drainBodySchema,
+  DrainPlanBody: drainPlanBodySchema,
+  MovePlanBody: movePlanBodySchema,
+  ProtectionPlanBody: protectionPlanBodySchema,
   RunBody: runBodySchema,
   MoveBody: moveBodySchema,
   UnbindBody: unbindBodySchema,

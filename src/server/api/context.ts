@@ -28,8 +28,10 @@ import type {
 } from '../../protocol/api/machines.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { MeasuredMemory } from '../control/scheduler/load.ts';
+import type { PlanningFacts } from '../control/scheduler/scheduler.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { Ports } from '../ports.ts';
+import type { Sandbox } from '../state/sandbox.ts';
 import type { RowChange, View } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
 import type { CallerFacts } from './callers.ts';
@@ -124,6 +126,9 @@ export interface Locking {
 /** Plans what the scheduler would do, a step for each turn. */
 export interface Planner {
   readonly memory?: MeasuredMemory;
+  readonly facts: () => PlanningFacts;
+  /** Copies the state. */
+  readonly sandbox: () => Generator<void, Sandbox>;
   /** Plans as if these changes were made. */
   readonly dryRun: (changes: readonly RowChange[]) => Generator<void, DryRunPlan>;
   /** Places the replicas of a node as if it were gone. `failovers` has the new node of the volumes, by service. */

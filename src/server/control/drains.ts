@@ -144,7 +144,11 @@ function leftText(counts: Readonly<Record<'replica' | 'volume', number>>): strin
 }
 
 /** Why a replica does not move; undefined while it is moving or queued. */
-function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining): string | undefined {
+export function obstacleTo(
+  assignment: Assignment,
+  node: Node,
+  { view, pass }: Pick<Draining, 'view' | 'pass'>,
+): string | undefined {
   const { spec } = assignment;
   if (!isLive(assignment) || spec.evicted === true) return undefined; // already stopping
   if (spec.workload.restart === 'never') return 'it runs only once, and the drain waits for its end';

@@ -16,6 +16,7 @@ import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import { gaveWayText, type SignedTakeover } from '../../model/takeover.ts';
 import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
+import { Sandbox } from '../state/sandbox.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
 import { State } from '../state/state.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -230,6 +231,11 @@ export class Peer implements ControlPlane {
     if (need !== undefined) assertLevel(need, this.cluster());
     const status = this.#life.core?.status;
     return this.#state.dryRun(body, { term: status?.term ?? 0, time: this.#options.clock.wallMs() }, role);
+  }
+
+  /** A scratch copy of the state. */
+  sandbox(): Generator<void, Sandbox> {
+    return Sandbox.of(this.#state, this.#options.clock.wallMs());
   }
 
   async readBarrier(totalMs: number = limits.requestMs): Promise<void> {

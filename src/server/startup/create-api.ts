@@ -62,6 +62,8 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     usage: dispatcher.usage,
     planner: {
       memory,
+      facts: schedulingFacts,
+      sandbox: () => peer.sandbox(),
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
       loss: (node, failovers) => planLoss(peer.view, node, { ...schedulingFacts(), failovers }),
       rebalance: () => planRebalance(peer.view, schedulingFacts()),

@@ -23,6 +23,7 @@ export { portProbeState } from '../../features/port-probes/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { prefetchState } from '../../features/prefetch/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
+export { rebalanceState } from '../../features/rebalance/apply.ts';
 export { recoverySheetState } from '../../features/recovery-sheet/apply.ts';
 export { rehearsalState } from '../../features/rehearsals/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';

@@ -197,7 +197,7 @@ export class State implements View {
     return this.#contents.revisions.of(service);
   }
 
-  /** Only a migration passes another `run` (offline/migrate.ts). */
+  /** Only a migration and a sandbox pass another `run` (offline/migrate.ts, sandbox.ts). */
   apply(entry: Applicable, run = runCommand): ApplyOutcome {
     assert(entry.index === this.#appliedIndex + 1, 'entries are applied in order, each once'); // S1
     this.#appliedIndex = entry.index;

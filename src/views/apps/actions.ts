@@ -11,7 +11,6 @@ import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Role } from '../../model/security/roles.ts';
 import { activeUpdate } from '../../model/services/updates.ts';
 import { oneVolumePerGroup } from '../../model/volumes/app-volumes.ts';
-import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import { namesText } from '../explain/loss.ts';
 import { raisedRole } from '../model/needed-role.ts';
@@ -19,6 +18,7 @@ import { type Option, type Outcome, say } from '../model/outcome.ts';
 import { ask, choose, deleteKey, line, send, write } from '../model/questions.ts';
 import { refOf } from '../model/refs.ts';
 import { replicaName } from '../model/world.ts';
+import { moveData } from '../volumes/move.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { leftOutNames } from './left-out.ts';
 import { type AppSubject, hasUncopiedData } from './subject.ts';
@@ -161,9 +161,14 @@ export const appActions: readonly AppAction[] = [
     obstacle: (subject) =>
       unless(subject.volumes.length > 0, 'it has no volumes; set its `placement`, or drain its node') ??
       unless(!subject.volumes.some(isStranded), 'its data is unavailable; fail it over') ??
-      unless(destinationsOf(subject).length > 0, 'no other node is ready') ??
+      unless(hasOtherNode(subject), 'no other node is ready') ??
       whileUpdating(subject),
-    run: move,
+    run: ({ app, volumes, world }) =>
+      moveData(
+        app.name,
+        volumes.map(({ metadata }) => metadata.name),
+        world,
+      ),
   },
   {
     name: 'backup',
@@ -255,35 +260,11 @@ const shellsOf = ({ app, world }: AppSubject): readonly Option[] =>
     return { label: replicaName(replica), outcome: (): Outcome => ({ kind: 'do', effects }) };
   });
 
-/** The nodes that lack some of its data, those with a mirror or a copy first. */
-function destinationsOf({ volumes, world }: AppSubject): readonly string[] {
-  const prepared = new Set(volumes.flatMap((one) => currentMirrorOf(one) ?? one.status.holders ?? []));
-  return workersOf(world.nodes.values())
-    .filter(({ spec, status }) => status.state === 'ready' && spec.schedulable !== false)
-    .map(({ metadata }) => metadata.name)
-    .filter((node) => volumes.some(({ status }) => status.node !== node))
-    .sort((a, b) => Number(prepared.has(b)) - Number(prepared.has(a)) || (a < b ? -1 : 1));
-}
-
-function move(subject: AppSubject): Outcome {
-  const { name } = subject.app;
-  const confirmation = (to: string): Outcome => {
-    const moved = subject.volumes.filter(({ status }) => status.node !== to);
-    const from = namesText(moved.flatMap(({ status }) => status.node ?? []));
-    const users = moved.flatMap(({ status }) => status.usedBy);
-    const request = async (client: OrionClient): Promise<void> => {
-      for (const { metadata } of oneVolumePerGroup({ volumes: moved }))
-        await client.volume(metadata.name).move(to);
-    };
-    const lines = [
-      line(`This moves ${name} with its data from ${from} to ${to}. No write is lost.`),
-      line(`It copies the data while the app runs, and then restarts ${namesText(users, namedMax)} there.`),
-    ];
-    return ask(`Move ${name}`, lines, [write(`move ${name} to ${to}`, request, () => 'done')]);
-  };
-  const options = destinationsOf(subject).map((to) => ({ label: to, outcome: () => confirmation(to) }));
-  return choose(`Move ${name} to`, [], options);
-}
+const hasOtherNode = ({ volumes, world }: AppSubject): boolean =>
+  workersOf(world.nodes.values()).some(
+    ({ metadata, status }) =>
+      status.state === 'ready' && volumes.some((one) => one.status.node !== metadata.name),
+  );
 
 /** Resolves with the result, which names the data that it has left out. */
 async function backUp(client: OrionClient, { app, world }: AppSubject): Promise<string> {

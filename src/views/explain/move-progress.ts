@@ -8,17 +8,28 @@ import { hasFailed } from '../../model/services/rollout.ts';
 import { isFailedTrial, trialFailure, trialsOn } from '../../model/services/trials.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 
-export const isReplacement = (
+/** Whether the move is complete. Throws CONFLICT if it has failed. `services` are needed only for an app. */
+export function hasMoved(
+  move: PlannedMove,
+  services: readonly Service[],
+  assignments: readonly Assignment[],
+): boolean {
+  if (move.app !== undefined) return hasAppMoved(move, services, assignments);
+  assertReplacement(
+    move,
+    assignments.find((one) => isReplacement(move, one)),
+  );
+  return assignments.every(({ metadata }) => metadata.name !== move.assignment);
+}
+
+const isReplacement = (
   { service, index, to, assignment }: PlannedMove,
   { metadata, spec }: Assignment,
 ): boolean =>
   spec.service === service && spec.index === index && spec.node === to && metadata.name !== assignment;
 
 /** Throws CONFLICT if the replacement has failed or disappeared. */
-export function assertReplacement(
-  { assignment, to }: PlannedMove,
-  replacement: Assignment | undefined,
-): void {
+function assertReplacement({ assignment, to }: PlannedMove, replacement: Assignment | undefined): void {
   if (replacement !== undefined && !hasFailed(replacement)) return;
   const why = replacement?.status.reason ?? 'it was stopped';
   throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} is not running: ${why}.`);
@@ -28,12 +39,12 @@ const trialsOf = ({ app, to }: PlannedMove, assignments: readonly Assignment[]):
   trialsOn(to, assignments).filter(({ spec }) => spec.workload.app === app);
 
 /** Whether the target of an app is being prepared, or its replicas have been asked to stop. */
-export const hasAppMoveBegun = (move: PlannedMove, assignments: readonly Assignment[]): boolean =>
+const hasAppMoveBegun = (move: PlannedMove, assignments: readonly Assignment[]): boolean =>
   trialsOf(move, assignments).length > 0 ||
   !assignments.some((one) => one.metadata.name === move.assignment && isLive(one));
 
 /** Whether the move of an app is complete. Throws CONFLICT if a member or a trial has failed, or the app stays or has gone elsewhere. */
-export function hasAppMoved(
+function hasAppMoved(
   move: PlannedMove,
   services: readonly Service[],
   assignments: readonly Assignment[],

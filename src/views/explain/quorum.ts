@@ -42,7 +42,7 @@ export function quorumWithout(node: Node, nodes: readonly Node[], cluster: Clust
 
 /**
  * Why the machine of `node` must stay on, if the quorum needs it. A drain precedes a shutdown, so other drained machines do not count.
- * `cluster` is the leader's view.
+ * `cluster` is the leader's view. The caller ends the last sentence with its way to force the drain.
  */
 export function drainRefusal(node: Node, nodes: readonly Node[], cluster: ClusterView): string | undefined {
   const voters = cluster.peers.filter(({ voter }) => voter);
@@ -63,7 +63,7 @@ export function drainRefusal(node: Node, nodes: readonly Node[], cluster: Cluste
       : [`the cluster has ${plural(voters.length, 'voter')}`, 'Add machines or a witness first'];
   return (
     `The quorum needs ${name}, because ${cause}. While ${name} is off, nothing can be changed, and apps with automatic failover stop ` +
-    `on all machines. ${fix}, or run \`orion node drain ${name} --force\`.`
+    `on all machines. ${fix}`
   );
 }
 

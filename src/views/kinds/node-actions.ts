@@ -1,19 +1,13 @@
 // The actions on nodes: maintenance, labels and rebalancing.
 
-import { parseDuration } from '../../lib/duration.ts';
 import { messageOf } from '../../lib/errors.ts';
-import type { Assignment, Node, Volume } from '../../model/objects.ts';
-import { activeBindings } from '../../model/services/binding.ts';
-import { isReserving } from '../../model/services/replica.ts';
+import type { Node } from '../../model/objects.ts';
 import { parseLabelChanges } from '../explain/label-changes.ts';
-import { volumesOf } from '../explain/why-volumes.ts';
-import type { Text } from '../model/cells.ts';
+import { drain } from '../model/drain.ts';
 import { go, type Outcome, say } from '../model/outcome.ts';
-import { lossText, movesText } from '../model/plans.ts';
 import { deleteAction, send, write } from '../model/questions.ts';
-import { moveWrite } from '../model/rebalance.ts';
-import { valueOf } from '../model/response.ts';
-import { pairs, plural } from '../model/wording.ts';
+import { rebalance } from '../model/rebalance.ts';
+import { pairs } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import type { KindAction } from './kind-view.ts';
 
@@ -90,101 +84,6 @@ const isCordoned = (node: Node | undefined): boolean => node?.spec.schedulable =
 /** Needs no confirmation: it stops nothing and is easy to undo. */
 export const cordon = (nodes: readonly string[], verb: 'cordon' | 'uncordon'): Outcome =>
   send(nodes.map((node) => write(`${verb} node/${node}`, (client) => client[verb](node))));
-
-/** `time`: as for `orion node drain --deadline`. */
-export function drain(world: World, nodes: readonly string[], time?: string): Outcome {
-  let deadlineSeconds: number | undefined;
-  try {
-    if (time !== undefined) deadlineSeconds = Math.ceil(parseDuration(time, 'the deadline') / 1_000);
-  } catch (error) {
-    return say(messageOf(error));
-  }
-  const lines = [
-    ...nodes.flatMap((name) => [drainLine(world, name), ...volumeLines(world, name)]),
-    ...(time === undefined
-      ? []
-      : [{ text: `Replicas that are left after ${time} will be stopped.`, tone: 'bad' as const }]),
-  ];
-  const writes = nodes.map((node) =>
-    write(
-      `drain node/${node}`,
-      (client) => client.drain(node, { deadlineSeconds }),
-      () => 'started',
-    ),
-  );
-  const [node] = nodes;
-  const whom = nodes.length === 1 ? `node/${node}` : plural(nodes.length, 'node');
-  const question = { title: `Drain ${whom}`, lines, writes };
-  // The leader plans for one node at a time, which would mislead for several.
-  if (node === undefined || nodes.length > 1) return { kind: 'ask', question };
-  return {
-    kind: 'ask',
-    question: {
-      ...question,
-      planned: ({ losses }) => ({ lines: lossText(losses.get(node), carriedFrom(world, node)), writes: [] }),
-    },
-    effects: [{ kind: 'loss', node }],
-  };
-}
-
-function drainLine(world: World, name: string): Text {
-  const replicas = world.assignmentsOfNode(name).filter(isReserving);
-  const stays = ({ spec }: Assignment): boolean => world.services.get(spec.service)?.spec.everyNode === true;
-  const staying = replicas.filter(stays).length;
-  const moving = plural(replicas.length - staying, 'replica');
-  const rest = staying === 0 ? '' : `, ${staying} of everyNode services will stay`;
-  return {
-    text: `node/${name}: ${moving} will move${rest}; it stays cordoned`,
-    tone: 'plain',
-  };
-}
-
-const volumesOn = (world: World, node: string): readonly Volume[] =>
-  [...world.objects.Volume.values()].filter(({ status }) => status.node === node);
-
-function volumeLines(world: World, node: string): readonly Text[] {
-  const { length } = volumesOn(world, node);
-  if (length === 0) return [];
-  return [
-    {
-      text: `${plural(length, 'volume')} will move without loss, which restarts ${length === 1 ? 'its' : 'their'} services`,
-      tone: 'warn',
-    },
-  ];
-}
-
-/** The services that leave `node` with their volumes, or with those of their app. */
-function carriedFrom(world: World, node: string): ReadonlySet<string> {
-  const services = [...world.services.values()];
-  const volumes = volumesOn(world, node);
-  const carried = services.filter(
-    (one) =>
-      activeBindings(one).length === 0 && volumes.length > 0 && volumesOf(one, services, volumes).length > 0,
-  );
-  return new Set(carried.map(({ metadata }) => metadata.name));
-}
-
-/** Shows the planned moves for confirmation. During a rebalance, stops it. */
-export function rebalance(world: World): Outcome {
-  if (world.rebalance.isRunning) return { kind: 'halt' };
-  return {
-    kind: 'ask',
-    question: {
-      title: 'Rebalance',
-      lines: [],
-      writes: [],
-      isHarmless: true,
-      planned: ({ moves }) => {
-        const [first] = valueOf(moves) ?? [];
-        return {
-          lines: movesText(moves),
-          writes: first === undefined ? [] : [moveWrite(first)],
-        };
-      },
-    },
-    effects: [{ kind: 'moves' }],
-  };
-}
 
 /** `words`: as for `orion node label`. */
 export function label(node: string, words: readonly string[]): Outcome {

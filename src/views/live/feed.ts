@@ -237,16 +237,11 @@ export class Feed {
     );
   }
 
-  loadMoves(): void {
-    const moves = this.#client.planRebalance().then((plan) => plan.moves);
-    void fetched(moves, this.#screen).then((response) => this.#onInput({ kind: 'moves', response }));
-  }
-
   write(write: Write): void {
     write.send(this.#client).then(
       (outcome) => this.#onInput({ kind: 'written', write, outcome }),
       (error: unknown) =>
-        this.#onInput({ kind: 'failed', what: write.what, error: failureText(error, this.#screen), write }),
+        this.#onInput({ kind: 'failed', what: write.what, error: failureText(error, this.#screen) }),
     );
   }
 }

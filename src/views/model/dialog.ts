@@ -3,9 +3,7 @@
 import type { Canvas } from './canvas.ts';
 import { type Line, lineWidth, span, widthOf, wrapWords } from './cells.ts';
 import type { Glyphs } from './glyphs.ts';
-import type { Write } from './messages.ts';
 import type { Option, Question } from './outcome.ts';
-import type { Plans } from './plans.ts';
 
 /** The indent of continuation lines, in cells. */
 const indent = 4;
@@ -25,14 +23,10 @@ export function keyedOptions({ options = [] }: Question): readonly (Option & { r
 export function paintQuestion(
   canvas: Canvas,
   question: Question,
-  {
-    plans,
-    glyphs,
-    scroll,
-  }: { readonly plans: Plans; readonly glyphs: Glyphs; readonly scroll: { top: number } },
+  { glyphs, scroll }: { readonly glyphs: Glyphs; readonly scroll: { top: number } },
 ): void {
   const { title } = question;
-  const texts = [...question.lines, ...(question.planned?.(plans).lines ?? [])].map((line): Line => [line]);
+  const texts = question.lines.map((line): Line => [line]);
   const options = keyedOptions(question).map(({ key, label }) => [
     span(key.replace('ctrl-', 'Ctrl-'), 'key'),
     span(` ${label}`),
@@ -54,17 +48,11 @@ export function paintQuestion(
   for (const [index, line] of shown.entries()) {
     canvas.put({ x: x + 2, y: y + 1 + index }, line, width - 4, 'dialog');
   }
-  canvas.put({ x: x + 2, y: y + height - 2 }, choicesOf(question, plans), width - 4, 'dialog');
+  canvas.put({ x: x + 2, y: y + height - 2 }, choicesOf(question), width - 4, 'dialog');
 }
 
-/** The writes that `y` sends. Empty while the plan is pending, or if there is nothing to do. */
-export const writesOf = ({ writes, planned }: Question, plans: Plans): readonly Write[] => [
-  ...writes,
-  ...(planned?.(plans).writes ?? []),
-];
-
-export const choicesOf = (question: Question, plans: Plans): Line => [
-  ...(writesOf(question, plans).length === 0 ? [] : [span('y', 'key'), span(' confirm   ')]),
+export const choicesOf = ({ writes }: Question): Line => [
+  ...(writes.length === 0 ? [] : [span('y', 'key'), span(' confirm   ')]),
   span('n', 'key'),
   span(' cancel'),
 ];

@@ -5,7 +5,6 @@ import type { OrionObject } from '../../model/objects.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
-import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Restrictions } from '../../protocol/api/restrictions.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
@@ -50,7 +49,6 @@ export type Input =
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
   | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse> }
-  | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
   /** All volumes or all repositories, with their live status. */
   | { readonly kind: 'live'; readonly items: readonly Polled[] }
   /** Undefined if the request has failed. */
@@ -60,7 +58,7 @@ export type Input =
   | { readonly kind: 'usage.service'; readonly name: string; readonly response: Fetched<ServiceUsage> }
   | { readonly kind: 'usage.node'; readonly name: string; readonly response: Fetched<NodeHistory> }
   | { readonly kind: 'written'; readonly write: Write; readonly outcome: string }
-  | { readonly kind: 'failed'; readonly what: string; readonly error: string; readonly write?: Write };
+  | { readonly kind: 'failed'; readonly what: string; readonly error: string };
 
 /** One write to the cluster. */
 export interface Write {
@@ -68,8 +66,6 @@ export interface Write {
   readonly what: string;
   /** Resolves with the result in a few words. */
   readonly send: (client: OrionClient) => Promise<string>;
-  /** Set if it is a step of a rebalance. */
-  readonly move?: PlannedMove;
 }
 
 export type Effect =
@@ -78,8 +74,6 @@ export type Effect =
   | { readonly kind: 'revisions'; readonly service: string }
   /** Where the replicas of a node would go without it. */
   | { readonly kind: 'loss'; readonly node: string }
-  /** Plans a rebalance. */
-  | { readonly kind: 'moves' }
   /** Polls usage until the next query. */
   | { readonly kind: 'usage'; readonly query: UsageQuery }
   /** Starts or stops polling the summaries of all clusters. */

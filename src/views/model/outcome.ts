@@ -3,7 +3,6 @@
 import type { OrionClient } from '../../client/client.ts';
 import type { Text, Tone } from './cells.ts';
 import type { Effect, Write } from './messages.ts';
-import type { Plans } from './plans.ts';
 import type { Ref } from './refs.ts';
 import type { ViewId } from './view-ids.ts';
 
@@ -20,16 +19,11 @@ export interface Question {
   readonly title: string;
   readonly lines: readonly Text[];
   readonly writes: readonly Write[];
-  /** In the terminal UI, makes the dialog that replaces this one. */
+  /** Makes the dialog that replaces this one. */
   readonly next?: (client: OrionClient, signal: AbortSignal) => Promise<Outcome>;
   readonly options?: readonly Option[];
   /** Its writes stop and delete nothing, so the dashboard shows no red button. */
   readonly isHarmless?: true;
-  /** More lines and writes, once the leader has returned its plan. */
-  readonly planned?: (plans: Plans) => {
-    readonly lines: readonly Text[];
-    readonly writes: readonly Write[];
-  };
 }
 
 export type Outcome =
@@ -45,7 +39,7 @@ export type Outcome =
       readonly replica: number | undefined;
       readonly before: string | undefined;
     }
-  | { readonly kind: 'ask'; readonly question: Question; readonly effects?: readonly Effect[] }
+  | { readonly kind: 'ask'; readonly question: Question }
   | {
       readonly kind: 'prompt';
       readonly title: string;
@@ -53,8 +47,6 @@ export type Outcome =
       readonly onText: (text: string) => Outcome;
     }
   | { readonly kind: 'do'; readonly effects: readonly Effect[] }
-  /** Stops a rebalance after the current move. */
-  | { readonly kind: 'halt' }
   | { readonly kind: 'sort'; readonly column: string; readonly descending: boolean }
   | { readonly kind: 'filter'; readonly text: string }
   | { readonly kind: 'say'; readonly tone: Tone; readonly text: string };

@@ -26,6 +26,15 @@ export const send = (writes: readonly Write[]): Outcome => ({
 
 export const line = (text: string, tone: Tone = 'plain'): Text => ({ text, tone });
 
+/** The most lines of one list in a dialog. */
+const listedMax = 8;
+
+/** Counts the lines that are too many for a dialog. */
+export function listed(lines: readonly Text[]): readonly Text[] {
+  const more = lines.length - listedMax;
+  return more > 1 ? [...lines.slice(0, listedMax), line(`  and ${more} more`, lines[0]?.tone)] : lines;
+}
+
 /** Sends the writes after the user has confirmed. `lines` name their targets and effects. */
 export const ask = (title: string, lines: readonly Text[], writes: readonly Write[]): Outcome => ({
   kind: 'ask',

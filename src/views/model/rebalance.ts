@@ -1,108 +1,71 @@
-// Drives a confirmed rebalance: one move at a time, until the nodes are balanced.
-//
-// B1. Each move is planned again from the current state, so concurrent changes are harmless.
-// B2. A move is complete when the old replica is gone. If its replacement fails or disappears, the rebalance stops.
-// B3. It runs only while the UI is open. The cluster completes the current move.
+// A rebalance in both UIs: its confirmation, its progress and its end. The cluster makes the moves (src/features/rebalance/).
 
-import { messageOf } from '../../lib/errors.ts';
-import type { Assignment, Service } from '../../model/objects.ts';
+import { queuedMoves, rebalanceEnds } from '../../model/scheduling/rebalance.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import { assertReplacement, hasAppMoveBegun, hasAppMoved, isReplacement } from '../explain/move-progress.ts';
-import type { Write } from './messages.ts';
+import type { Change } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
-import type { Fetched } from './response.ts';
+import { ask, askAfter, line, listed, write } from './questions.ts';
 import { moveText, plural } from './wording.ts';
+import type { World } from './world.ts';
 
-export const moveWrite = (move: PlannedMove): Write => ({
-  what: `move ${moveText(move)}`,
-  send: (client) => client.move(move.service, move.index, move.to).then(() => 'started'),
-  move,
-});
+export const stopRebalance = write(
+  'stop the rebalance',
+  (client) => client.stopRebalance(),
+  () => 'the cluster completes the current move',
+);
 
-/** The objects that show the progress of a move. */
-interface Replicas {
-  readonly services: ReadonlyMap<string, Service>;
-  readonly assignments: ReadonlyMap<string, Assignment>;
-  assignmentsOfService(service: string): readonly Assignment[];
+/** Shows the planned moves for confirmation. During a rebalance, offers to stop it. */
+export function rebalance(world: World): Outcome {
+  const note = rebalanceNote(world);
+  if (note !== undefined) return ask('Stop the rebalance', [line(note)], [stopRebalance]);
+  return askAfter(
+    'Rebalance',
+    'Planning the moves…',
+    (client) => client.planRebalance(),
+    ({ moves }) => confirmation(moves),
+  );
 }
 
-type Phase =
-  | { readonly kind: 'idle' }
-  /** The request for a move is in flight. */
-  | { readonly kind: 'sending' }
-  /** The request for the next plan is in flight. */
-  | { readonly kind: 'planning' }
-  | { readonly kind: 'moving'; readonly move: PlannedMove; readonly hasReplacement: boolean };
+function confirmation(moves: readonly PlannedMove[]): Outcome {
+  if (moves.length === 0)
+    return ask(
+      'Rebalance',
+      [
+        line('The nodes are balanced: nothing has to move.', 'good'),
+        line('For apps with volumes, run `orion rebalance --with-data`.', 'dim'),
+      ],
+      [],
+    );
+  const stopsApps = moves.some(({ app }) => app !== undefined);
+  const lines = [
+    line(`${plural(moves.length, 'replica')} will move${moves.length > 1 ? ', one at a time' : ''}:`),
+    ...listed(moves.map((move) => line(`  ${moveText(move)}`))),
+    line('Each replacement starts before the old replica stops.', 'dim'),
+    ...(stopsApps ? [line('An app stops before it starts on its new node.', 'warn')] : []),
+  ];
+  const writes = [
+    write(
+      'rebalance',
+      (client) => client.rebalance(moves),
+      () => 'started',
+    ),
+  ];
+  return { kind: 'ask', question: { title: 'Rebalance', lines, writes, isHarmless: true } };
+}
 
-export class Rebalance {
-  #phase: Phase = { kind: 'idle' };
-  #done = 0;
+/** The progress, for a title line or a banner. Undefined unless a rebalance runs. */
+export function rebalanceNote({ nodes }: World): string | undefined {
+  const [move, ...later] = queuedMoves(nodes.values());
+  return move && `rebalance: ${moveText(move)}${later.length > 0 ? `, then ${later.length} more` : ''}`;
+}
 
-  get isRunning(): boolean {
-    return this.#phase.kind !== 'idle';
+/** Reports the end of a rebalance, if it is among `changes`. */
+export function rebalanceEnd(changes: readonly Change[]): Outcome | undefined {
+  for (const { type, object } of changes) {
+    if (type === 'DELETED' || object.kind !== 'Event') continue;
+    const { reason, message } = object.spec;
+    if (reason === rebalanceEnds.done) return say(message, 'good');
+    if (reason === rebalanceEnds.failed) return say(message, 'bad');
   }
-
-  /** The first move is sent. */
-  start(): void {
-    this.#done = 0;
-    this.#phase = { kind: 'sending' };
-  }
-
-  stop(): void {
-    this.#phase = { kind: 'idle' };
-  }
-
-  onMoveAccepted(move: PlannedMove): void {
-    if (this.isRunning) this.#phase = { kind: 'moving', move, hasReplacement: false };
-  }
-
-  /** Sends the first move of a fresh plan, or ends the rebalance (B1). */
-  onPlan(response: Fetched<readonly PlannedMove[]>): Outcome | undefined {
-    if (this.#phase.kind !== 'planning' || response === undefined) return undefined;
-    if ('error' in response) {
-      this.stop();
-      return say(`the rebalance stopped: ${response.error}`, 'bad');
-    }
-    const [move] = response.value;
-    if (move !== undefined) {
-      this.#phase = { kind: 'sending' };
-      return { kind: 'do', effects: [{ kind: 'write', write: moveWrite(move) }] };
-    }
-    this.stop();
-    return say(`nodes are balanced: ${plural(this.#done, 'replica')} moved`, 'good');
-  }
-
-  /** Requests the next plan once the old replica is gone, and stops if the replacement fails (B2). */
-  onChange(world: Replicas): Outcome | undefined {
-    if (this.#phase.kind !== 'moving') return undefined;
-    const { move, hasReplacement } = this.#phase;
-    const replacement = world.assignmentsOfService(move.service).find((one) => isReplacement(move, one));
-    const assignments = [...world.assignments.values()];
-    const hasBegun = move.app === undefined ? replacement !== undefined : hasAppMoveBegun(move, assignments);
-    if (!hasBegun && !hasReplacement) return undefined; // the watch lags behind the response
-    try {
-      if (move.app === undefined) assertReplacement(move, replacement);
-      else if (!hasAppMoved(move, [...world.services.values()], assignments)) {
-        this.#phase = { ...this.#phase, hasReplacement: true };
-        return undefined;
-      }
-    } catch (error) {
-      this.stop();
-      return say(`the rebalance stopped: ${messageOf(error)}`, 'bad');
-    }
-    if (world.assignments.has(move.assignment)) {
-      this.#phase = { ...this.#phase, hasReplacement: true };
-      return undefined;
-    }
-    this.#done += 1;
-    this.#phase = { kind: 'planning' };
-    return { kind: 'do', effects: [{ kind: 'moves' }] };
-  }
-
-  /** The progress, for the title line. Undefined while idle. */
-  get note(): string | undefined {
-    if (!this.isRunning) return undefined;
-    const moving = this.#phase.kind === 'moving' ? `, ${moveText(this.#phase.move)}` : '';
-    return `rebalance: ${this.#done} moved${moving}`;
-  }
+  return undefined;
 }

@@ -3,6 +3,7 @@
 import type { Freshness } from './freshness.ts';
 import type { Input, Now } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
+import { rebalanceEnd } from './rebalance.ts';
 import type { World } from './world.ts';
 
 interface Live {
@@ -13,14 +14,14 @@ interface Live {
 
 /** The UI carries out the returned outcome. */
 export function takeInput(input: Input, { world, freshness, now }: Live): Outcome | undefined {
-  const { plans, rebalance, usage } = world;
+  const { plans, usage } = world;
   switch (input.kind) {
     case 'reset':
       world.reset(input.items, Number(input.resourceVersion));
-      return rebalance.onChange(world);
+      break;
     case 'changes':
       world.apply(input.changes, Number(input.resourceVersion));
-      return rebalance.onChange(world);
+      return rebalanceEnd(input.changes);
     case 'peer':
       freshness.onPeer(input.event, now.monotonicMs);
       break;
@@ -53,14 +54,9 @@ export function takeInput(input: Input, { world, freshness, now }: Live): Outcom
     case 'loss':
       plans.losses.set(input.node, input.response);
       break;
-    case 'moves':
-      plans.moves = input.response;
-      return rebalance.onPlan(input.response);
     case 'written':
-      if (input.write.move !== undefined) rebalance.onMoveAccepted(input.write.move);
       return say(`${input.write.what}: ${input.outcome}`, 'good');
     case 'failed':
-      if (input.write?.move !== undefined) rebalance.stop();
       return say(`${input.what}: ${input.error}`, 'bad');
     default: // Each UI handles keys, logs and revisions itself.
   }

@@ -1,15 +1,19 @@
 // Command mode: opens views by name and runs verbs. Completion uses the same tables.
 
+import { appNamed } from '../../model/apps.ts';
+import { namesText } from '../explain/loss.ts';
 import { cancelRuns, runJobs, runsNamed } from '../kinds/job-actions.ts';
 import { kindNames, kindView, nameOf } from '../kinds/list.ts';
-import { cordon, drain, label, rebalance } from '../kinds/node-actions.ts';
+import { cordon, label } from '../kinds/node-actions.ts';
 import { closest } from '../kinds/owners.ts';
 import { promotePeer, transfer } from '../kinds/peer-actions.ts';
 import { restart, rollout, scale, start, stop, undo } from '../kinds/service-actions.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { offerFor } from './actions.ts';
+import { drain } from './drain.ts';
 import { openLogs, type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
+import { rebalance } from './rebalance.ts';
 import { type Ref, refText } from './refs.ts';
 import type { View } from './view.ts';
 import { itemsOf, type World } from './world.ts';
@@ -277,7 +281,15 @@ function logsOf(world: World, text: string): Outcome {
 
 function onService(world: World, name: string, act: () => Outcome): Outcome {
   if (name === '') return say('name a service');
-  return world.services.has(name) ? act() : say(`there is no service ${name}`);
+  if (world.services.has(name)) return act();
+  const services = appNamed(name, [...world.services.values()])?.services.map(
+    ({ metadata }) => metadata.name,
+  );
+  return say(
+    services === undefined
+      ? `there is no service ${name}`
+      : `${name} is an app: name one of its services (${namesText(services)})`,
+  );
 }
 
 function onNode(world: World, name: string, act: () => Outcome): Outcome {

@@ -12,7 +12,7 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
 /** `web/0 from pi-1 to pi-2` */
-export const moveText = ({ service, index, from, to, app }: PlannedMove): string =>
+export const moveText = ({ service, index, from, to, app }: Omit<PlannedMove, 'assignment'>): string =>
   `${app === undefined ? `${service}/${index}` : `the app ${app}`} from ${from} to ${to}`;
 
 /** `34 %` */

@@ -13,7 +13,6 @@ import type { Summaries } from '../federation/summary-feed.ts';
 import { type Polled, withLiveStatus } from './live-status.ts';
 import type { Change } from './messages.ts';
 import { Plans } from './plans.ts';
-import { Rebalance } from './rebalance.ts';
 import type { KindName, Listed, Ref } from './refs.ts';
 import { Ring } from './ring.ts';
 import { UsageStats } from './usage.ts';
@@ -45,7 +44,6 @@ export class World {
   readonly #loads = new Map<string, Load>();
   readonly total: Load = { cpu: new Ring(loadsMax), memory: new Ring(loadsMax) };
   readonly plans = new Plans();
-  readonly rebalance = new Rebalance();
   readonly usage = new UsageStats();
   /** Of all clusters, while the terminal UI shows them. */
   summaries: Summaries;

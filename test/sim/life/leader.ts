@@ -19,6 +19,7 @@ import * as features from '../../../src/server/features.ts';
 import type { Ports } from '../../../src/server/ports.ts';
 import { createControl } from '../../../src/server/startup/controllers.ts';
 import { noArchives } from '../../api/no-archives.ts';
+import { noPlan } from '../../api/no-plan.ts';
 import { buildTestApi } from '../../api/rig.ts';
 import { runOnLeader } from '../whole/controllers.ts';
 import type { SimProcess } from '../whole/process.ts';
@@ -119,6 +120,7 @@ export async function startLeader(options: LeaderOptions): Promise<Leader> {
     usage,
     handlers: [...running.flatMap(({ routes = [] }) => routes), ...stateBackupRoutes()],
     planner: {
+      ...noPlan,
       memory,
       dryRun: (changes) => planDryRun(view, changes, facts()),
       loss: (node, failovers) => planLoss(view, node, { ...facts(), failovers }),

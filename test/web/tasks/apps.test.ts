@@ -120,23 +120,50 @@ journey(
       },
     );
 
-    step('three clicks protect it, and a later start of its file keeps that', { timeout }, async () => {
-      const clicks = await onApp(async () => {
-        await button(page, 'Protect').click();
-        await see(dialog(), 'Copied into the volume photos-library-');
-        await looksRight('app-protect');
-        await button(page, 'Protect photos').click();
+    step(
+      'three clicks protect it despite a reload, and a later start of its file keeps that',
+      { timeout },
+      async () => {
+        const clicks = await onApp(async () => {
+          await button(page, 'Protect').click();
+          await see(dialog(), 'Copied into the volume photos-library-');
+          await see(dialog(), 'It will survive its machine');
+          await looksRight('app-protect');
+          await button(page, 'Protect photos').click();
+          await see(page, 'Protecting it');
+        });
+        expect(clicks).toBe(3);
+        await page.reload();
         await see(page, /^\s*Survives its machine$/);
-      });
-      expect(clicks).toBe(3);
-      await untilRuns('1.0 summer');
-      const settings = async () => [
-        await revisions(),
-        (await list<Volume>('volumes')).map(({ metadata, spec }) => [metadata.name, spec]),
-      ];
-      const before = await settings();
-      await laptop.orion('start', 'compose.yaml', '--wait');
-      expect(await settings()).toEqual(before);
+        await untilRuns('1.0 summer');
+        const settings = async () => [
+          await revisions(),
+          (await list<Volume>('volumes')).map(({ metadata, spec }) => [metadata.name, spec]),
+        ];
+        const before = await settings();
+        await laptop.orion('start', 'compose.yaml', '--wait');
+        expect(await settings()).toEqual(before);
+      },
+    );
+
+    step('the palette has the actions of the app', { timeout }, async () => {
+      const command = async (line: string): Promise<void> => {
+        await page.keyboard.press('Control+k');
+        await dialog().getByRole('combobox').fill(line);
+        await page.keyboard.press('Enter');
+      };
+      await visit(page, '/nodes');
+      for (const [line, text] of [
+        ['restart photos', 'This restarts photos-db'],
+        ['stop app/photos', 'This stops photos-db'],
+        ['move photos', 'Move photos to'],
+      ] as const) {
+        await command(line);
+        await see(dialog(), text);
+        await page.keyboard.press('Escape');
+      }
+      await command('start photos');
+      await see(page.locator('body'), 'Start photos: it is not stopped');
     });
 
     step(

@@ -4,10 +4,10 @@
 // D2. Choosing a way never writes. It leads to a confirmation of that way.
 
 import {
+  foreseeProtection,
   type Plan,
   planProtectionOf,
-  protection,
-  protectionEffects,
+  protectionTexts,
 } from '../../../src/importing/protect-running.ts';
 import type { AppForm } from '../../../src/views/apps/actions.ts';
 import { dataOfApp, restoresOf } from '../../../src/views/apps/restore.ts';
@@ -133,30 +133,34 @@ function protect(subject: AppSubject): Outcome {
   const { name } = subject.app;
   return askAfter(
     `Protect ${name}`,
-    'Measuring its data…',
+    protectionTexts.measuring,
     (client, signal) => planProtectionOf(client, subject, signal),
-    (plan) => protectDialog(name, plan, plan.rows),
+    (plan) => protectDialog(subject, plan, plan.rows),
   );
 }
 
 /** `rows`: those of the plan that the user has not left out. */
-function protectDialog(name: string, plan: Plan, rows: Plan['rows']): Outcome {
-  const chosen = { ...plan, rows };
+function protectDialog(subject: AppSubject, plan: Plan, rows: Plan['rows']): Outcome {
+  const title = `Protect ${subject.app.name}`;
   const lines = plan.rows.map((row) => {
     const size = row.bytes === undefined ? '' : ` (${formatBytes(row.bytes)})`;
     return line(`${row.title}${size}: ${rows.includes(row) ? row.result : 'left out'}`, 'strong');
   });
-  lines.push(...protectionEffects(chosen).map((text) => line(text)));
   const toggled = (row: Plan['rows'][number]): Plan['rows'] =>
     plan.rows.filter((one) => rows.includes(one) !== (one === row));
   const options = plan.rows
     .filter(({ conversion }) => conversion !== undefined)
     .map((row) => ({
       label: `${rows.includes(row) ? 'Leave out' : 'Include'} ${row.title}`,
-      outcome: () => protectDialog(name, plan, toggled(row)),
+      outcome: () => protectDialog(subject, plan, toggled(row)),
     }));
-  return {
-    kind: 'ask',
-    question: { title: `Protect ${name}`, lines, writes: [protection(name, chosen)], options },
-  };
+  return askAfter(
+    title,
+    protectionTexts.planning,
+    (client) => foreseeProtection(client, subject, { ...plan, rows }),
+    (effects) => ({
+      kind: 'ask',
+      question: { title, lines: [...lines, ...effects.lines], writes: effects.writes, options },
+    }),
+  );
 }

@@ -13,7 +13,7 @@ import { isOrionError, messageOf } from '../../../lib/errors.ts';
 import type { ObjectKind } from '../../../model/kinds.ts';
 import type { Volume } from '../../../model/objects.ts';
 import type { DataMove, PlannedMove, RebalanceResponse } from '../../../protocol/api/rebalance.ts';
-import { assertReplacement, hasAppMoved, isReplacement } from '../../../views/explain/move-progress.ts';
+import { hasMoved } from '../../../views/explain/move-progress.ts';
 import { activityText } from '../../../views/explain/volume-text.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
@@ -143,15 +143,8 @@ export class RebalanceCommand extends OutputCommand {
   async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
     const say = (text: string): void => this.say(text);
     const kinds: readonly ObjectKind[] = move.app === undefined ? ['Assignment'] : ['Assignment', 'Service'];
-    for await (const objects of observe(client, kinds, { signal, say })) {
-      if (move.app !== undefined) {
-        if (hasAppMoved(move, objects.of('Service'), objects.of('Assignment'))) return;
-        continue;
-      }
-      const replacement = objects.of('Assignment').find((one) => isReplacement(move, one));
-      assertReplacement(move, replacement);
-      if (objects.get('Assignment', move.assignment) === undefined) return;
-    }
+    for await (const objects of observe(client, kinds, { signal, say }))
+      if (hasMoved(move, objects.of('Service'), objects.of('Assignment'))) return;
   }
 }
 

@@ -96,7 +96,8 @@ async function assertSpared(
   if (node === undefined || !context.controlPlane.cluster().peers.some((peer) => runsOn(peer, node))) return;
   const [{ nodes }, cluster] = await Promise.all([readView(), readLeaderView(context, undefined)]);
   const refusal = cluster && drainRefusal(node, [...nodes.values()], cluster);
-  if (refusal !== undefined) throw new OrionError('CONFLICT', refusal);
+  if (refusal !== undefined)
+    throw new OrionError('CONFLICT', `${refusal}, or run \`orion node drain ${name} --force\`.`);
 }
 
 /** Returns undefined for a stale read on a follower, which must work without a leader. */

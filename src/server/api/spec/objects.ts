@@ -310,7 +310,8 @@ export const nodeSpec = {
     linked: true,
     tag: 'nodes',
     summary: 'Plan moves of replicas that balance the nodes',
-    description: 'Nothing is changed. Make the first move, wait for it to finish, and plan again.',
+    description:
+      'Nothing is changed. Post its `moves` to this path, or make the first move, wait for it to finish, and plan again.',
     query: [consistency],
     responses: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
