@@ -37,7 +37,9 @@ class Visitor {
       await visit(this.#page, path);
       await this.#settle();
       await this.#collectLinks();
-      const labels = await this.#page.locator('main button:visible:not(th *)').allInnerTexts();
+      const labels = await this.#page
+        .locator('main button:visible:not(th *, [aria-pressed], [aria-label])')
+        .allInnerTexts();
       for (const label of new Set(labels.filter(Boolean)))
         if (removing.test(label)) last.push([path, label]);
         else await this.#click(path, label);
