@@ -325,6 +325,7 @@ export const groups: readonly Group[] = [
     machines('machines-networks', 'networks'),
     machines('machines-access', 'access'),
     needing('compose docker registry', machines('machines-ports', 'ports', allCores)),
+    needing('chromium compose docker registry', machines('machines-dashboard', 'dashboard')),
     needing(
       'compose docker real-apps registry restic-current',
       machines('getting-started', 'getting-started'),

@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | ports | access | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | ports | access | dashboard | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; test/checks/suites.ts says what else `.ci/install` must add for a scenario.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -8,6 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { access } from './access.ts';
+import { dashboard } from './dashboard.ts';
 import { everyday } from './everyday.ts';
 import { firewalls } from './firewalls.ts';
 import { databasePort, writerAt } from './fleet.ts';
@@ -57,7 +58,7 @@ async function play(title: string, scenario: Scenario): Promise<void> {
 await control('build');
 const isOnlyCompose =
   positionals.length > 0 &&
-  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks|ports|access)/.test(one));
+  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks|ports|access|dashboard)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
@@ -86,6 +87,7 @@ try {
     networks,
     ports,
     access,
+    dashboard,
     'getting-started': gettingStarted,
     kernel,
   })) {

@@ -15,7 +15,9 @@ const executable = (process.env.PATH ?? '')
 
 export const hasChromium = executable !== undefined;
 
-function launcherOn({ directory, prefix }: Box, program: string): string {
+type Host = Pick<Box, 'directory' | 'prefix'>;
+
+function launcherOn({ directory, prefix }: Host, program: string): string {
   const path = join(directory, 'chromium');
   const command = lineOf({ kind: 'words', words: [...prefix, program] });
   writeFileSync(path, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
@@ -23,7 +25,7 @@ function launcherOn({ directory, prefix }: Box, program: string): string {
 }
 
 /** `host`: runs it on a machine of a test network. */
-export function launchBrowser(host?: Box, args: readonly string[] = []): Promise<Browser> {
+export function launchBrowser(host?: Host, args: readonly string[] = []): Promise<Browser> {
   const program = present(executable, 'chromium is on the PATH');
   return chromium.launch({
     executablePath: host === undefined ? program : launcherOn(host, program),

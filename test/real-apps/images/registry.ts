@@ -7,7 +7,7 @@ import { until } from '../../e2e/until.ts';
 import { programs } from '../../machines/engines.ts';
 import { control, hostAddress, run, share, spawnInNetwork } from '../../machines/machine.ts';
 import { defaultPath, type Image } from './image.ts';
-import { buildLayers, entrypointPath } from './layers.ts';
+import { buildLayers, type BuiltLayer, entrypointPath } from './layers.ts';
 
 export const registryAddress = `${hostAddress}:5000`;
 
@@ -44,18 +44,22 @@ export async function startRegistry(): Promise<void> {
 }
 
 /** Builds `image` unless it is cached, and serves it under its name. */
-export async function publish(image: Image): Promise<void> {
-  const [name = '', tag = ''] = image.name.split(':');
+export const publish = async (image: Image): Promise<void> =>
+  publishLayers(image.name, await buildLayers(image), configOf(image));
+
+/** `settings`: the `config` of the image's configuration. */
+export function publishLayers(reference: string, built: readonly BuiltLayer[], settings: object): void {
+  const [name = '', tag = ''] = reference.split(':');
   const link = (path: string, digest: string): void =>
     fs.writeFileSync(place('repositories', name, path, 'link'), digest);
-  const layers = (await buildLayers(image)).map(({ file, digest }) => {
+  const layers = built.map(({ file, digest }) => {
     if (!fs.existsSync(blobPath(digest))) fs.symlinkSync(file, blobPath(digest));
     return describe('layer.v1.tar', digest);
   });
   const config = store('config.v1+json', {
     os: 'linux',
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-    config: configOf(image),
+    config: settings,
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
   });
   const mediaType = 'application/vnd.oci.image.manifest.v1+json';
