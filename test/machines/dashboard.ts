@@ -101,7 +101,10 @@ export const dashboard: Scenario = () => {
     'it shows the loss of the machine that served it, without a reload': async () => {
       const { page } = tab;
       const { address } = JSON.parse(await first.type('orion cluster status -o json')) as ClusterView;
-      const holder = present(machines.find(({ name }) => name === address?.holder), 'a machine has the address');
+      const holder = present(
+        machines.find(({ name }) => name === address?.holder),
+        'a machine has the address',
+      );
       await page.getByRole('link', { name: 'Overview' }).first().click();
       await page.evaluate('window.isFirstLoad = true');
       await holder.power('pull');

@@ -58,7 +58,9 @@ async function play(title: string, scenario: Scenario): Promise<void> {
 await control('build');
 const isOnlyCompose =
   positionals.length > 0 &&
-  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks|ports|access|dashboard)/.test(one));
+  positionals.every((one) =>
+    /^(previous|older|protect|everyday|firewalls|networks|ports|access|dashboard)/.test(one),
+  );
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });

@@ -100,9 +100,9 @@ export const fileKeyUse = (key: string): SecretUse => use('files', 'mounts', fil
 export const certificateUse = (certificate: string): SecretUse =>
   use('certificate', '', certificateSecret(certificate));
 
-export const routeUse = ({ auth }: Route['spec']): SecretUse | undefined => field('route', 'auth')(auth);
+const routeUse = ({ auth }: Route['spec']): SecretUse | undefined => field('route', 'auth')(auth);
 
-export const targetUses = ({ password, credentials }: BackupTarget['spec']): readonly SecretUse[] =>
+const targetUses = ({ password, credentials }: BackupTarget['spec']): readonly SecretUse[] =>
   [password, credentials].flatMap((secret) => backupUse(secret) ?? []);
 
 export function channelUses(spec: Channel['spec']): readonly SecretUse[] {
@@ -135,7 +135,7 @@ export function programUses(spec: SecretFields): readonly SecretUse[] {
   ].filter((one) => one !== undefined);
 }
 
-export const jobUses = (spec: JobSpec): readonly SecretUse[] => [
+const jobUses = (spec: JobSpec): readonly SecretUse[] => [
   ...programUses(spec),
   ...(spec.triggers ?? []).flatMap(({ secret }) => webhookUse(secret) ?? []),
 ];
