@@ -39,8 +39,7 @@ test('a drain moves what its plan says, and the plan changes nothing', async () 
   const index = world.lab.state.appliedIndex;
   const items = await client.planDrain(['n1']);
   expect(world.lab.state.appliedIndex).toBe(index);
-  const [{ departures = [] } = {}] = drainPlanSchema.parse({ items }).items;
-  expect(departures).toEqual([
+  expect(drainPlanSchema.parse({ items }).items[0]?.departures).toEqual([
     { kind: 'replica', name: 'files/0', obstacle: expect.stringContaining('its data is on this node') },
     { kind: 'replica', name: 'web/0', to: expect.any(String) },
     { kind: 'volumes', name: 'shop', to: expect.any(String) },

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { argumentsOf } from '../../src/importing/command-line.ts';
 import { findingsOf, summaryOf, textOfDraft } from '../../src/importing/draft.ts';
 import { ManifestFiles } from '../../src/project/manifest-file.ts';
-import { argumentsOf } from '../../src/project/other-tools/command-line.ts';
 import { draftOfFile } from '../../src/project/other-tools/convert-file.ts';
 import { copyOfCase, folderWith, programsIn } from './folder.ts';
 

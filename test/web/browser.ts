@@ -4,8 +4,8 @@ import axe from 'axe-core';
 import { existsSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
+import { lineOf } from '../../src/importing/command-line.ts';
 import { present } from '../../src/lib/assert.ts';
-import { lineOf } from '../../src/project/other-tools/command-line.ts';
 import type { Box } from '../hosts/box.ts';
 
 const executable = (process.env.PATH ?? '')

@@ -1,15 +1,15 @@
 // The commands that the user's role allows on an object, for buttons, shortcuts and the palette. They come from the descriptor of its kind.
 
 import type { Role } from '../../src/model/security/roles.ts';
-import type { Ability } from '../../src/protocol/api/restrictions.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { neededRole, raisedRole } from '../../src/views/model/needed-role.ts';
+import { neededRole } from '../../src/views/model/needed-role.ts';
 import type { Listed, Ref } from '../../src/views/model/refs.ts';
 import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
 import { editDestination } from '../overview/setup/edit.tsx';
 import { may } from '../session/session.ts';
+import { mayDo } from './abilities.ts';
 import { editCertificate, editProgram, editRoute, editSecret, editSetting } from './forms.tsx';
 import { settle } from './settle.tsx';
 
@@ -26,10 +26,6 @@ export interface Command {
 
 const actionsOf = (kind: Ref['kind']): readonly KindAction<Listed>[] =>
   kind === 'Revision' || kind === 'App' ? [] : (kindView(kind).actions ?? []);
-
-/** Whether the user may do that to all of `refs`. Some objects need a higher role than others of their kind. */
-export const mayDo = (refs: Ref | readonly Ref[], ability: Ability): boolean =>
-  may(raisedRole(store.world, [refs].flat(), ability) ?? (ability === 'logs' ? 'readonly' : 'developer'));
 
 export const mayChange = (ref: Ref): boolean =>
   actionsOf(ref.kind).some(({ role }) => role !== undefined && may(role)) && mayDo(ref, 'change');

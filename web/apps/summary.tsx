@@ -11,7 +11,7 @@ import {
 import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { addJob, editProgram } from '../actions/forms.tsx';
 import { VolumeList } from '../data/volumes.tsx';
 import { useCurrentUsage } from '../live/responses.ts';

@@ -8,7 +8,7 @@ import { asEntry, namesIn, versionText, whereOf } from '../../src/views/explain/
 import { refOf } from '../../src/views/model/refs.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { Icon } from '../ui/icon.tsx';

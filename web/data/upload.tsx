@@ -63,9 +63,9 @@ interface UploadProps {
 function Upload({ file, target: { volume, path }, onDone }: UploadProps): VNode {
   const [step, setStep] = useState<Step>({ kind: 'sending', bytes: 0 });
   const closed = useMemo(() => new AbortController(), []);
+  const onProgress = (bytes: number): void => setStep({ kind: 'sending', bytes });
   const send = (replaces: 'any' | undefined): void => {
     const { signal } = closed;
-    const onProgress = (bytes: number): void => setStep({ kind: 'sending', bytes });
     onProgress(0);
     writeFile(file, { volume, path: childPath(path, file.name), replaces, signal, onProgress }).then(
       () => signal.aborted || onDone(true),

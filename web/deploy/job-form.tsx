@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { argumentsOf, parseLine } from '../../src/importing/command-line.ts';
 import { fieldError, type Variable } from '../../src/importing/form/fields.ts';
 import { canBeCopied, jobManifest } from '../../src/importing/form/job.ts';
 import { splitVariables, variablesOf } from '../../src/importing/form/variables.ts';
@@ -9,9 +10,8 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import { appNamed, appNameOf } from '../../src/model/apps.ts';
 import { namePattern, nameRule } from '../../src/model/names.ts';
 import type { Service } from '../../src/model/objects.ts';
-import { argumentsOf, parseLine } from '../../src/project/other-tools/command-line.ts';
 import { refOf } from '../../src/views/model/refs.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { client, useSession } from '../session/session.ts';
 import { Form } from '../ui/form.tsx';

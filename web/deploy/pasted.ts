@@ -3,7 +3,7 @@
 import type { Setting } from '../../src/model/objects.ts';
 import { pastedFormName } from '../../src/model/pasted-form.ts';
 import type { World } from '../../src/views/model/world.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 
 /** Undefined also for a user who may not read settings. */
 export function pastedSetting(world: World, app: string): Setting | undefined {

@@ -10,7 +10,7 @@ import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';
 import { printable } from '../../src/views/text.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { settle } from '../actions/settle.tsx';
 import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';

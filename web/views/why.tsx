@@ -12,7 +12,7 @@ import { stateTones } from '../../src/views/model/states.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { objectOf } from '../../src/views/model/world.ts';
 import { printable } from '../../src/views/text.ts';
-import { mayDo } from '../actions/commands.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { Icon } from '../ui/icon.tsx';

@@ -28,9 +28,10 @@ const savedRulesets = [
   '/etc/nftables.d',
 ];
 
+const statOf = (path: string): fs.Stats | undefined => fs.statSync(path, { throwIfNoEntry: false });
+
 /** Changes whenever the file, or a file in the directory, is saved. */
 function versionOf(path: string): string {
-  const statOf = (one: string): fs.Stats | undefined => fs.statSync(one, { throwIfNoEntry: false });
   const files =
     statOf(path)?.isDirectory() === true ? fs.readdirSync(path).map((name) => join(path, name)) : [path];
   return String(files.map(statOf).map((stats) => [stats?.mtimeMs, stats?.size]));

@@ -7,10 +7,10 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Finding } from '../../../src/model/volumes/conversion-schema.ts';
-import { writeDurably } from '../../../src/platform/fs/durable-file.ts';
 import { unlessSnapshots } from '../../../src/platform/fs/zfs-snapshots.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
+import { writeFile } from '../../file-systems/operations.ts';
 
 export type Edit = Pick<Finding, 'edited' | 'isPartlySearched'>;
 
@@ -34,7 +34,7 @@ const sealFileOf = ({ agentDirectory, path }: Moment): string => join(agentDirec
 export function seal(moment: Moment, checksum: string): void {
   const file = sealFileOf(moment);
   fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  writeDurably(file, `${moment.time}\t${checksum}`);
+  writeFile(file, `${moment.time}\t${checksum}`);
 }
 
 /** The first file that has changed since then, or else the first directory, or else the original itself if it has broken its seal. */

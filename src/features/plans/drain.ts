@@ -37,7 +37,7 @@ export function* planDrains(
   const drains = [...new Set(names)].map((name) => {
     const quorum = drainRefusal(findObject(view, 'Node', name), [...view.nodes.values()], facts.cluster);
     sandbox.apply((overlay) => drainNode(overlay, { kind: 'node.drain', name }));
-    return { node: name, ...(quorum !== undefined && { quorum }) };
+    return quorum === undefined ? { node: name } : { node: name, quorum };
   });
   const plans: NodeDrain[] = [];
   for (const drain of drains)

@@ -2,13 +2,19 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import {
+  argumentsOf,
+  type CommandLine,
+  inDirectory,
+  lineOf,
+  parseLine,
+} from '../../importing/command-line.ts';
 import type { ServiceDraft } from '../../importing/draft.ts';
 import { checkoutRoot } from '../checkout.ts';
 import { builtBy } from '../detect/frameworks.ts';
 import { type Listening, listeningIn, listeningOf, sourceOf } from '../detect/listening.ts';
 import { NodePackage } from '../detect/node-package.ts';
 import { contains, isSent, isTooBroad } from '../sent-files.ts';
-import { argumentsOf, type CommandLine, inDirectory, lineOf, parseLine } from './command-line.ts';
 import { type Needs, needsOf, sayMissing } from './program-needs.ts';
 import { listsPackages, pythonBin, type Toolchain, toolchainsIn } from './toolchains.ts';
 

@@ -8,11 +8,11 @@
 
 import { existsSync } from 'node:fs';
 import { basename, extname, isAbsolute, join, relative, resolve } from 'node:path';
+import { type CommandLine, parseLine } from '../../importing/command-line.ts';
 import { type ServiceDraft, shown } from '../../importing/draft.ts';
 import type { Raw } from '../../model/documents/raw.ts';
 import { textOf } from '../project.ts';
 import { contains, isTooBroad } from '../sent-files.ts';
-import { type CommandLine, parseLine } from './command-line.ts';
 import { pathFor } from './directory-program.ts';
 import { pythonBin, toolchainsIn } from './toolchains.ts';
 

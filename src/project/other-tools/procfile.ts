@@ -3,12 +3,12 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { parseLine } from '../../importing/command-line.ts';
 import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from '../../importing/draft.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { nameFrom } from '../../model/names.ts';
 import { portFrom } from '../detect/listening.ts';
 import { textOfFile } from '../input-text.ts';
-import { parseLine } from './command-line.ts';
 import { DirectoryProgram } from './directory-program.ts';
 import { ProgramPorts } from './program-ports.ts';
 import { setEnvFile, setVariables } from './program-variables.ts';

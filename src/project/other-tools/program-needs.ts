@@ -2,11 +2,11 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
+import { simpleCommandsIn } from '../../importing/command-line.ts';
 import type { ServiceDraft } from '../../importing/draft.ts';
 import { NodePackage } from '../detect/node-package.ts';
 import { textOf } from '../project.ts';
 import { contains, isSent } from '../sent-files.ts';
-import { simpleCommandsIn } from './command-line.ts';
 import { pythonBin, toolchainsIn } from './toolchains.ts';
 
 export interface Needs {

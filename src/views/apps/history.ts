@@ -62,7 +62,8 @@ export async function readAppHistory(client: OrionClient, app: AppMembers): Prom
       const { time, actor, result, commit } = worst;
       const changed = group.map(({ name, row, change }) => ({ name, revision: row.revision, change }));
       const isRunning = !('targets' in planUndo(app, revisions, revision));
-      return { revision, time, actor, result, commit, services: changed, ...(isRunning && { isRunning }) };
+      const entry = { revision, time, actor, result, commit, services: changed };
+      return isRunning ? Object.assign(entry, { isRunning }) : entry;
     })
     .sort((a, b) => b.revision - a.revision);
 }

@@ -139,13 +139,17 @@ describe.skipIf(!hasChromium)('the three interfaces agree', () => {
     const { page, errors } = await openTab(browser);
     onTestFinished(() => page.context().close());
     await page.goto(url);
-    const textsOf = (selector: string) =>
-      expect.poll(() => page.locator(selector).allInnerTexts(), { timeout: 120_000 });
-    await textsOf('.losses summary .badge').toEqual(
+    const expectTexts = async (selector: string, texts: string[]) =>
+      await expect.poll(() => page.locator(selector).allInnerTexts(), { timeout: 120_000 }).toEqual(texts);
+    await expectTexts(
+      '.losses summary .badge',
       verdicts.losses.map((one) => one.replace(/^./, (first) => first.toUpperCase())),
     );
     await see(page, /^Live$/);
-    await textsOf('.problems h3').toEqual(verdicts.problems.map((one) => `${one}.`));
+    await expectTexts(
+      '.problems h3',
+      verdicts.problems.map((one) => `${one}.`),
+    );
     expect(await page.getByText('No problems').count()).toBe(Number(problems.length === 0));
     for (const [app, survives] of Object.entries(verdicts.apps)) {
       const row = page

@@ -194,7 +194,9 @@ describe.skipIf(!hasChromium)('on a secure cluster', () => {
     await deployScene();
     const page = await pageOf('developer', 'dora');
     await visit(page, '/secrets');
-    await see(page.getByRole('row', { name: /report-key/ }), 'job/report');
+    await expect
+      .poll(() => page.getByRole('row', { name: /report-key/ }).innerText())
+      .toContain('job/report');
     await see(page.getByRole('row', { name: /nas-password/ }), 'backup target nas');
   });
 

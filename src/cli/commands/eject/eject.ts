@@ -8,6 +8,7 @@
 import { Option } from 'clipanion';
 import { join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
+import { lineOf } from '../../../importing/command-line.ts';
 import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts';
@@ -17,7 +18,6 @@ import { firstNameOf } from '../../../model/services/compose-names.ts';
 import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
 import { findLans } from '../../../platform/net/lans.ts';
-import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameIn, readApp } from '../../apps.ts';
 import { readContexts } from '../../connection/context-file.ts';

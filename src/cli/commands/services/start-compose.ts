@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import { whyNoSource } from '../../../importing/anonymous-volumes.ts';
+import { lineOf } from '../../../importing/command-line.ts';
 import { type ComposeDraft, convertCompose } from '../../../importing/compose/compose.ts';
 import type { Disk } from '../../../importing/compose/load/disk.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
@@ -27,7 +28,6 @@ import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
 import { readUsedSubnets } from '../../../platform/engine/subnets.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
-import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { localDisk } from '../../../project/other-tools/compose/local-disk.ts';
 import { blockerAmong, blocksFailover } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';

@@ -62,9 +62,9 @@ function* restrictionsIn(view: View, role: Role): Generator<void, readonly Restr
     if (!includes(role, needed)) found.set(key, { kind, name, ...found.get(key), [ability]: needed });
   };
   let known = { index: view.appliedIndex, privileges: Privileges.in(view) };
-  const rows = mixedKinds.flatMap((kind): readonly ObjectRow[] => [
-    ...view.table(kinds[kind].table).values(),
-  ]);
+  const rows = mixedKinds.flatMap((kind): readonly ObjectRow[] =>
+    Array.from<ObjectRow>(view.table(kinds[kind].table).values()),
+  );
   for (const row of role === 'developer' ? rows : rows.filter(isOwner)) {
     yield;
     if (known.index !== view.appliedIndex)

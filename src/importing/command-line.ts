@@ -1,6 +1,6 @@
 // A command of a Procfile or an ecosystem file: plain words, or a line for a shell.
 
-import { splitShellWords } from '../../model/manifest/shell-words.ts';
+import { splitShellWords } from '../model/manifest/shell-words.ts';
 
 export type CommandLine =
   | { readonly kind: 'words'; readonly words: readonly string[] }

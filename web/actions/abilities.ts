@@ -1,0 +1,11 @@
+// What the user's role allows on particular objects. It only hides actions: the peers enforce roles.
+
+import type { Ability } from '../../src/protocol/api/restrictions.ts';
+import { raisedRole } from '../../src/views/model/needed-role.ts';
+import type { Ref } from '../../src/views/model/refs.ts';
+import { store } from '../live/store.ts';
+import { may } from '../session/session.ts';
+
+/** Whether the user may do that to all of `refs`. Some objects need a higher role than others of their kind. */
+export const mayDo = (refs: Ref | readonly Ref[], ability: Ability): boolean =>
+  may(raisedRole(store.world, [refs].flat(), ability) ?? (ability === 'logs' ? 'readonly' : 'developer'));
