@@ -120,8 +120,10 @@ export function importProblem(path: string, specifier: string): string | undefin
     return 'The core imports no feature: declare a port (src/server/ports.ts), or move the concept to src/model';
   const target = ruledAs(imported);
   const isApply = /\/state\/features\/[^/]+\/apply/.test(target);
-  if (isApply && file !== 'src/server/state/features.ts' && dirname(file) !== dirname(target))
-    return 'Only the registry imports apply.ts';
+  // A plan applies changes to a sandbox.
+  const mayApply = file === 'src/server/state/features.ts' || path.startsWith('src/features/plans/');
+  if (isApply && !mayApply && dirname(file) !== dirname(target))
+    return 'Only the registry and the plans import apply.ts';
   if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;
   const restriction = restrictions.find(({ from, files }) => from.test(file) && !files.test(target));
   if (restriction !== undefined) return `Pass the value as an argument: ${restriction.why}`;

@@ -81,7 +81,7 @@ test('a lost quorum and an alarm are told before everything else', () => {
   expect(driver.row('No quorum')).toContain('1/3 voters');
   const alarm = { peer: 'pi-3', kind: 'disk-full', message: 'its disk is full', sinceMs: 0 } as const;
   driver.take({ kind: 'stats', stats: demoStats(0, { alarms: [alarm, { ...alarm, peer: 'pi-1' }] }) });
-  expect(driver.row('ALERT')).toMatch(/ALERT peer-disk-full of pi-3: its disk is full .*\b1 more.*Raft/);
+  expect(driver.row('ALERT')).toMatch(/ALERT peer-disk-full of pi-3: its disk is full \(and 1 more\)/);
 });
 
 test('before any peer has answered the screen is there, and says who is tried', () => {

@@ -1,23 +1,20 @@
 // The routes to the services of an app.
 
 import type { VNode } from 'preact';
-import { placeOfRoute } from '../../src/model/network/route-names.ts';
+import { routesOf } from '../../src/views/apps/routes.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
-import { refOf } from '../../src/views/model/refs.ts';
 import { printable } from '../../src/views/text.ts';
 import { addRoute } from '../actions/forms.tsx';
 import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Link } from '../ui/text.tsx';
 
-export function Routes({ subject: { app, world } }: { readonly subject: AppSubject }): VNode | null {
-  const routes = [...world.objects.Route.values()].filter(({ spec }) =>
-    app.services.some(({ metadata }) => metadata.name === spec.service),
-  );
-  const mayAdd = may('developer') && app.services.some(({ spec }) => spec.ports.length > 0);
+export function Routes({ subject }: { readonly subject: AppSubject }): VNode | null {
+  const { routes, isRoutable } = routesOf(subject);
+  const mayAdd = may('developer') && isRoutable;
   if (routes.length === 0 && !mayAdd) return null;
   const button = (
-    <button class="quiet" onClick={() => addRoute(app.name)}>
+    <button class="quiet" onClick={() => addRoute(subject.app.name)}>
       Add a route
     </button>
   );
@@ -25,11 +22,11 @@ export function Routes({ subject: { app, world } }: { readonly subject: AppSubje
     <Panel title="Routes" aside={mayAdd && button}>
       {routes.length === 0 && <p class="dim">No host name leads to this app.</p>}
       <ul class="list items">
-        {routes.map((route) => (
-          <li key={route.metadata.name} data-row>
+        {routes.map(({ ref, place, service }) => (
+          <li key={ref.name} data-row>
             <div>
-              <Link to={refOf(route)} text={placeOfRoute(route.spec)} />
-              <p class="dim small">{printable(`to ${route.spec.service}`)}</p>
+              <Link to={ref} text={place} />
+              <p class="dim small">{printable(`to ${service}`)}</p>
             </div>
           </li>
         ))}

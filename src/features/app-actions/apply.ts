@@ -17,7 +17,7 @@ import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Rule } from '../../server/state/command-roles.ts';
 import type { Applier, FeatureState, SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { protectApp } from './apply-protect.ts';
+import { protectApp } from '../../server/state/protect-app.ts';
 import type { AppCommand } from './schema.ts';
 
 const allServices: Rule<AppCommand> = ({ name }, privileges) =>

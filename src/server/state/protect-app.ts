@@ -6,8 +6,8 @@ import { imageSettingsOf } from '../../model/services/image-volumes.ts';
 import { impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
 import { automaticFailover, lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import type { VolumeSettings } from '../../model/volumes/spec-schema.ts';
-import type { Overlay } from '../../server/state/overlay.ts';
-import { same } from '../../server/state/same.ts';
+import type { Overlay } from './overlay.ts';
+import { same } from './same.ts';
 
 const withFailover = <Settings extends VolumeSettings>(settings: Settings): Settings =>
   lacksFailoverSetting(settings) ? { ...settings, failover: automaticFailover } : settings;
