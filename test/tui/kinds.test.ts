@@ -1,7 +1,7 @@
 // The terminal UI renders any view descriptor, with no code for its kind.
 
 import { expect, onTestFinished, test } from 'vitest';
-import { pluginView } from '../../src/features/plugins/view.ts';
+import { kindActions } from '../../src/views/kinds/action-list.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView, shownKinds } from '../../src/views/kinds/list.ts';
 import { commonActions } from '../../src/views/model/actions.ts';
@@ -27,12 +27,12 @@ test.each(shownKinds)('the list of %s opens by its name', (kind) => {
 });
 
 test.each(kindNames)('no action of %s takes a key that is in use', (kind) => {
-  const actions = [...commonActions, ...(kindView(kind).actions ?? [])];
+  const actions = [...commonActions, ...kindActions(kind)];
   const keys = [...'0123456789:/?<>jkgGoq'.split(''), ...actions.map(({ key }) => key)];
   expect(keys).toEqual([...new Set(keys)]);
 });
 
-test('an action of a descriptor has a hint, help and a confirmation, and respects --read-only', () => {
+test('an action of a kind has a hint, help and a confirmation, and respects --read-only', () => {
   const action: KindAction<unknown> = {
     key: 'Z',
     hint: 'zap',
@@ -40,9 +40,9 @@ test('an action of a descriptor has a hint, help and a confirmation, and respect
     role: 'admin',
     run: ([name]) => ask('Zap', [line(`${name} restarts`)], [write('zap', (client) => client.restart(name))]),
   };
-  const { actions } = pluginView;
-  Object.assign(pluginView, { actions: [action] });
-  onTestFinished(() => void Object.assign(pluginView, { actions }));
+  const actions = kindActions('Plugin') as KindAction<unknown>[];
+  actions.push(action);
+  onTestFinished(() => void actions.pop());
 
   const driver = screenAfter(':plugins');
   expect(driver.text()).toContain('Z zap');

@@ -13,7 +13,7 @@ import { paintQuestion } from '../../src/views/model/dialog.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Input, Now } from '../../src/views/model/messages.ts';
-import { rebalanceNote } from '../../src/views/model/rebalance.ts';
+import { rebalanceNote } from '../../src/views/model/rebalance-progress.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { takeInput } from '../../src/views/model/take-input.ts';
 import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';

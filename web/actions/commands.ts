@@ -1,9 +1,10 @@
-// The commands that the user's role allows on an object, for buttons, shortcuts and the palette. They come from the descriptor of its kind.
+// The commands that the user's role allows on an object, for buttons, shortcuts and the palette. They come from the actions of its kind.
 
 import type { Role } from '../../src/model/security/roles.ts';
+import { kindActions } from '../../src/views/kinds/action-list.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
-import { kindView } from '../../src/views/kinds/list.ts';
 import { neededRole } from '../../src/views/model/needed-role.ts';
+import { deleteKey } from '../../src/views/model/questions.ts';
 import type { Listed, Ref } from '../../src/views/model/refs.ts';
 import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
@@ -25,7 +26,7 @@ export interface Command {
 }
 
 const actionsOf = (kind: Ref['kind']): readonly KindAction<Listed>[] =>
-  kind === 'Revision' || kind === 'App' ? [] : (kindView(kind).actions ?? []);
+  kind === 'Revision' || kind === 'App' ? [] : kindActions(kind);
 
 export const mayChange = (ref: Ref): boolean =>
   actionsOf(ref.kind).some(({ role }) => role !== undefined && may(role)) && mayDo(ref, 'change');
@@ -37,7 +38,14 @@ export function commandsFor(ref: Ref): readonly Command[] {
     const { key, label, run } = action;
     const text = typeof label === 'function' ? label(item, store.world) : label;
     if (text === undefined || !may(neededRole(store.world, [ref], action) ?? 'readonly')) return [];
-    return [{ key, label: text, run: () => settle(run([ref.name], store.world)) }];
+    return [
+      {
+        key,
+        label: text,
+        ...(key === deleteKey && { isDestructive: true as const }),
+        run: () => settle(run([ref.name], store.world)),
+      },
+    ];
   });
   return [...(mayDo(ref, 'change') ? formsFor(item) : []), ...commands];
 }

@@ -3,7 +3,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../../src/lib/errors.ts';
-import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { parsePath } from '../paths.ts';
 import { useUrl } from '../router.ts';
@@ -21,6 +20,7 @@ import { commandsOf, mayOpen, sections, sectionsIn } from './sections.ts';
 import { startShortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar.tsx';
 import { Banners, Liveness } from './status.tsx';
+import { withActions } from './with-actions.ts';
 
 const ObjectPage = lazy(async () => (await import('../views/object-page.tsx')).ObjectPage);
 const AppPage = lazy(async () => (await import('../apps/app-page.tsx')).AppPage);
@@ -33,7 +33,10 @@ const RememberOffer = lazy(async () => (await import('../session/remember.tsx'))
 export function App(): VNode {
   const isOffered = useSignal(isRememberOffered);
   useSignal(store.frame);
-  useLayoutEffect(() => store.outcome.subscribe(settle), []);
+  useLayoutEffect(
+    () => store.outcome.subscribe((outcome) => outcome && withActions(({ settle }) => settle(outcome))),
+    [],
+  );
   useLayoutEffect(() => store.start(), []);
   useLayoutEffect(startShortcuts, []);
   useLayoutEffect(schedulePreload, []);

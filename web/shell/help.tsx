@@ -2,7 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import { kindNames, kindView } from '../../src/views/kinds/list.ts';
+import { kindActions } from '../../src/views/kinds/action-list.ts';
+import { kindNames } from '../../src/views/kinds/list.ts';
 import { commonActions, keyText } from '../../src/views/model/actions.ts';
 import { useSignal } from '../signal.ts';
 import { closeDialog } from '../ui/modal.tsx';
@@ -12,7 +13,7 @@ import { sections } from './sections.ts';
 
 /** Kinds share keys, so each pair of key and hint is listed once. */
 const actionKeys = new Map(
-  [...commonActions, ...kindNames.flatMap((kind) => kindView(kind).actions ?? [])]
+  [...commonActions, ...kindNames.flatMap(kindActions)]
     .filter(({ key }) => !terminalOnlyKeys.has(key))
     .map(({ key, hint }) => [`${key} ${hint}`, [keyText(key), capitalized(hint)] as const]),
 );

@@ -4,7 +4,6 @@ import { type FunctionComponent, h } from 'preact';
 import type { Role } from '../../src/model/security/roles.ts';
 import type { Area } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
-import { rebalance } from '../../src/views/model/rebalance.ts';
 import type { KindName } from '../../src/views/model/refs.ts';
 import type { Command } from '../actions/commands.ts';
 import {
@@ -16,7 +15,6 @@ import {
   editSetting,
   inviteUser,
 } from '../actions/forms.tsx';
-import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { setupCommands } from '../overview/setup/commands.tsx';
 import { sectionOf } from '../paths.ts';
@@ -24,6 +22,7 @@ import { may, mayGrant, ticket } from '../session/session.ts';
 import { lazy } from '../ui/lazy.tsx';
 import type { About } from '../views/lists.tsx';
 import { Overview } from '../views/overview.tsx';
+import { withActions } from './with-actions.ts';
 
 export interface Section {
   /** The first segment of its URLs. */
@@ -71,7 +70,12 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Run: { View: list('Runs') },
   Node: {
     View: list('Nodes'),
-    command: { label: 'Rebalance', role: 'admin', key: 'B', run: () => settle(rebalance(store.world)) },
+    command: {
+      label: 'Rebalance',
+      role: 'admin',
+      key: 'B',
+      run: () => withActions((actions) => actions.offerRebalance()),
+    },
   },
   Peer: { title: 'Cluster', View: Cluster },
   Cluster: { title: 'All clusters', View: Clusters, hasTab: () => store.clusterName !== undefined },

@@ -1,15 +1,15 @@
 // The keys of the terminal UI. The selection is the browser's focus: a key acts on the focused row, or else on the object of the page.
 
-import { offerFor } from '../../src/views/model/actions.ts';
-import { commandsFor } from '../actions/commands.ts';
-import { settle } from '../actions/settle.tsx';
-import { store } from '../live/store.ts';
 import { appPath, parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { singleKeys, terminalOnlyKeys } from './keys.ts';
+import { singleKeys } from './keys.ts';
 import { openHelp } from './open-help.tsx';
 import { openPalette } from './palette.tsx';
 import { commandsOf, sections } from './sections.ts';
+import { type Actions, withActions } from './with-actions.ts';
+
+/** A handler must be found at once, to prevent the key's default action. */
+let actions: Actions | undefined;
 
 const focusedRow = (): Element | undefined => document.activeElement?.closest('[data-row]') ?? undefined;
 
@@ -46,13 +46,8 @@ function handlerOf(key: string): (() => void) | undefined {
   const target = sections.find(({ keys }) => keys?.includes(key));
   if (target !== undefined) return () => navigate(`/${target.id}`);
   const { section, subject } = parsePath((row?.querySelector('a') ?? location).pathname);
-  const commands = [
-    ...sections.filter(({ id }) => id === section).flatMap(commandsOf),
-    ...(subject ? commandsFor(subject) : []),
-  ];
-  const offer = subject && !terminalOnlyKeys.has(key) ? offerFor(key, [subject], store.world) : undefined;
-  if (offer !== undefined && offer.role === undefined) return () => settle(offer.outcome);
-  return commands.find((one) => one.key === key)?.run;
+  const commands = sections.filter(({ id }) => id === section).flatMap(commandsOf);
+  return commands.find((one) => one.key === key)?.run ?? (subject && actions?.objectHandlerOf(key, subject));
 }
 
 function onKeyDown(event: KeyboardEvent): void {
@@ -77,6 +72,7 @@ function onKeyDown(event: KeyboardEvent): void {
 
 /** Returns the function that stops them. */
 export function startShortcuts(): () => void {
+  withActions((loaded) => (actions = loaded));
   addEventListener('keydown', onKeyDown);
   return () => removeEventListener('keydown', onKeyDown);
 }

@@ -1,14 +1,13 @@
 // Shows how current the page is: the connected peer, the age of the data, and cluster warnings.
 
 import type { VNode } from 'preact';
-import { send } from '../../src/views/model/questions.ts';
-import { rebalanceNote, stopRebalance } from '../../src/views/model/rebalance.ts';
+import { rebalanceNote } from '../../src/views/model/rebalance-progress.ts';
 import { printable } from '../../src/views/text.ts';
-import { settle } from '../actions/settle.tsx';
 import { member } from '../federation/member.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { capitalized } from '../ui/text.tsx';
+import { withActions } from './with-actions.ts';
 
 /** The member list may name a peer with another scheme than the page uses. */
 const hostOf = (url: string): string => url.split('/')[2] ?? url;
@@ -54,7 +53,9 @@ export function Banners(): VNode {
         <p class="notice accent row spread">
           {capitalized(note)}.
           {may('admin') && (
-            <button onClick={() => settle(send([stopRebalance]))}>Stop after this move</button>
+            <button onClick={() => withActions((actions) => actions.endRebalance())}>
+              Stop after this move
+            </button>
           )}
         </p>
       )}

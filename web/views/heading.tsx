@@ -2,7 +2,6 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { deleteKey } from '../../src/views/model/questions.ts';
 import { printable } from '../../src/views/text.ts';
 import type { Command } from '../actions/commands.ts';
 import { member } from '../federation/member.ts';
@@ -27,7 +26,7 @@ export function Heading(props: {
         {props.commands?.map(({ label, key, isDestructive, run }) => (
           <button
             key={key ?? label}
-            class={key === deleteKey || isDestructive ? 'bad' : undefined}
+            class={isDestructive ? 'bad' : undefined}
             title={key && `Shortcut: ${key}`}
             onClick={run}
           >

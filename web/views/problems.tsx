@@ -6,23 +6,25 @@ import { problemsIn, sheetObject } from '../../src/views/explain/problems.ts';
 import type { ShownProblem } from '../../src/views/explain/status-problem.ts';
 import { unsavedObject } from '../../src/views/explain/unsaved-status.ts';
 import type { Cause } from '../../src/views/model/causes.ts';
-import { refOf, refText } from '../../src/views/model/refs.ts';
+import { refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { withLocalTimes } from '../../src/views/time.ts';
-import { type Command, commandsFor } from '../actions/commands.ts';
+import type { Command } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { setupCommandsFor } from '../overview/setup/commands.tsx';
 import { appPath, pathOf } from '../paths.ts';
 import { useParam } from '../router.ts';
 import { useSession } from '../session/session.ts';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, capitalized, Link, withCode } from '../ui/text.tsx';
 
 const shownMax = 5;
 const effectsMax = 30;
-const failoversMax = 3;
+
+const Failovers = lazy(async () => (await import('./failovers.tsx')).Failovers);
 
 /** Those of `orion status`. */
 export const useProblems = (): readonly ShownProblem[] =>
@@ -97,7 +99,7 @@ function Steps({ problem }: { readonly problem: ShownProblem }): VNode {
 function Effects({ cause }: { readonly cause: Cause }): VNode {
   const { ref, why, effects } = cause;
   const all = [cause, ...effects];
-  const failovers = failoversOf(cause);
+  const volumes = failoverOffer(cause, store.world);
   const fates = fatesOf(cause, store.world);
   const isLost = ref.kind === 'Node' && store.world.nodes.get(ref.name)?.status.state !== 'ready';
   const isExplained = ref.kind !== 'Alert' && !isLost && why !== '';
@@ -110,11 +112,7 @@ function Effects({ cause }: { readonly cause: Cause }): VNode {
         {fates.length > 0 && <p class="dim">Check the power and the network of {ref.name}.</p>}
       </div>
       <div class="row">
-        {failovers.map(({ label, run }) => (
-          <button key={label} class="primary" onClick={run}>
-            {label}
-          </button>
-        ))}
+        {volumes.length > 0 && <Failovers volumes={volumes} />}
         {location.pathname !== pathOf(ref) && (
           <a class="button" href={pathOf(ref)}>
             {ref.kind === 'Service' || ref.kind === 'Job'
@@ -135,22 +133,4 @@ function Effects({ cause }: { readonly cause: Cause }): VNode {
       </details>
     </>
   );
-}
-
-/** One command for each group of volumes that could continue on another node. */
-function failoversOf(cause: Cause): readonly Command[] {
-  const covered = new Set<string>();
-  const commands: Command[] = [];
-  for (const volume of failoverOffer(cause, store.world)) {
-    const ref = refOf(volume);
-    const command = !covered.has(ref.name) && commandsFor(ref).find(({ key }) => key === 'F');
-    if (!command) continue;
-    for (const name of volume.status.groupedWith ?? []) covered.add(name);
-    const label = `Fail over ${volume.metadata.owner ?? ref.name}`;
-    commands.push({
-      ...command,
-      label: commands.some((one) => one.label === label) ? `Fail over ${ref.name}` : label,
-    });
-  }
-  return commands.slice(0, failoversMax);
 }

@@ -13,7 +13,6 @@ import { workersOf } from '../../model/scheduling/witness.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 
 const stateOf = ({ status }: SharedAddress): string =>
   status.rival === undefined ? status.state : 'conflict';
@@ -83,7 +82,6 @@ export const addressView: KindView<SharedAddress> = {
       { title: 'Problems', value: problemsOf(address).join('\n'), tone: 'warn' },
     ];
   },
-  actions: [{ ...deleteAction('Address', () => 'clients of the address lose the cluster'), role: 'admin' }],
   problem: (address, { nodes }) => {
     const conflict = conflictOf(address);
     if (conflict !== undefined) return { tone: 'bad', state: [span('conflict', 'bad')], why: conflict };

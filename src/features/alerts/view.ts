@@ -1,7 +1,7 @@
 // The views of alerts and silences.
 
 import { hasRule } from '../../model/alerts/incident.ts';
-import { isBuiltIn, isReserved } from '../../model/alerts/names.ts';
+import { isBuiltIn } from '../../model/alerts/names.ts';
 import {
   alertSummary,
   currentIncidents,
@@ -9,13 +9,12 @@ import {
   isFiringProblem,
   isNews,
   ruleText,
+  silencesOf,
 } from '../../views/explain/alert-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import { heading } from '../../views/kinds/facts.ts';
 import type { Fact, KindView } from '../../views/kinds/kind-view.ts';
-import { endEffect, silenceAction, silencesOf, unsilenceAction } from '../../views/kinds/silence-actions.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 import { ageSeconds } from '../../views/model/wording.ts';
 import { ageOf, untilText } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
@@ -63,8 +62,6 @@ function incidentFact(incident: Incident, nowMs: number): Fact {
   };
 }
 
-const deleteRule = deleteAction('Alert', () => 'the next apply of its manifest restores the rule');
-
 export const alertView: KindView<Alert> = {
   page: {
     id: 'alerts',
@@ -111,14 +108,6 @@ export const alertView: KindView<Alert> = {
     return lines.length === 0 ? [] : [...heading('Silences'), ...lines];
   },
   related: ({ metadata }) => [{ kind: 'Silence', fieldSelector: `spec.alert=${metadata.name}` }],
-  actions: [
-    silenceAction,
-    unsilenceAction,
-    {
-      ...deleteRule,
-      run: (names, world) => (names.some(isReserved) ? undefined : deleteRule.run(names, world)),
-    },
-  ],
   problem(alert) {
     if (!isFiringProblem(alert)) return undefined;
     const tone = severityOf(alert) === 'critical' ? 'bad' : 'warn';
@@ -153,5 +142,4 @@ export const silenceView: KindView<Silence> = {
     { title: 'By', value: spec.createdBy },
     { title: 'Comment', value: spec.comment ?? '' },
   ],
-  actions: [deleteAction('Silence', () => endEffect, 'End')],
 };

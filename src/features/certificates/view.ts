@@ -4,7 +4,6 @@ import type { Certificate } from '../../model/objects.ts';
 import { nameColumn, ageColumn, expiresColumn } from '../../views/kinds/columns.ts';
 import type { KindView, Fact } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 
 export const certificateView: KindView<Certificate> = {
@@ -31,13 +30,6 @@ export const certificateView: KindView<Certificate> = {
     { title: 'REASON', cell: (one) => certificateProblem(one) ?? '', tone: () => 'bad', isMessage: true },
   ],
   facts: certificateFacts,
-  actions: [
-    deleteAction(
-      'Certificate',
-      (name, world) =>
-        `proxies stop using it for ${world.objects.Certificate.get(name)?.spec.hosts.join(', ')}`,
-    ),
-  ],
   problem(one) {
     const why = certificateProblem(one);
     return why === undefined ? undefined : { tone: 'warn', state: [span('not issued')], why };

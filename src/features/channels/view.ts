@@ -5,7 +5,6 @@ import type { Channel } from '../../model/objects.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { deleteAction, testAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 import { channelLimits } from './limits.ts';
 
@@ -55,12 +54,6 @@ export const channelView: KindView<Channel> = {
     { title: 'State', value: stateOf(channel), tone: toneOf(channel) },
     { title: 'Since', value: timeText(channel.status.failure?.since) },
     { title: 'Error', value: channel.status.failure?.message ?? '', tone: 'bad' },
-  ],
-  actions: [
-    testAction('channel', 'send a test message', (client, name) =>
-      client.testChannel(name).then(() => 'sent'),
-    ),
-    { ...deleteAction('Channel', () => 'nothing is sent to it any more'), role: 'admin' },
   ],
   problem: ({ status: { failure } }) =>
     failure && { tone: 'bad', state: [span('failing', 'bad')], why: failure.message },

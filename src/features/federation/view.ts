@@ -3,7 +3,6 @@
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { Fact, KindColumn, KindView } from '../../views/kinds/kind-view.ts';
 import { type Span, span } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 import type { Cluster, Hub } from './schema.ts';
 
@@ -50,7 +49,6 @@ export const clusterView: KindView<Cluster> = {
     { title: 'Dials', value: one.spec.addresses?.join(', ') ?? '' },
     { title: 'Expires', value: timeText(one.status.invitation?.expires) },
   ],
-  actions: [{ ...deleteAction('Cluster', () => 'this hub loses access to it', 'Remove'), role: 'admin' }],
 };
 
 export const hubView: KindView<Hub> = {
@@ -72,7 +70,6 @@ export const hubView: KindView<Hub> = {
     { title: 'Allowed', value: one.spec.allow },
     { title: 'Addresses', value: one.status.addresses.join(', ') },
   ],
-  actions: [{ ...deleteAction('Hub', () => 'it loses access to this cluster', 'Leave'), role: 'admin' }],
   problem: (one) =>
     one.status.state === 'disconnected'
       ? { tone: 'warn', state: [linkSpan(one)], why: one.status.error ?? '' }

@@ -2,9 +2,8 @@
 
 import { commitText, shortCommit } from '../../views/commit-text.ts';
 import { ageColumn, countColumn, nameColumn } from '../../views/kinds/columns.ts';
-import type { KindAction, KindView } from '../../views/kinds/kind-view.ts';
+import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
-import { deleteAction, send, write } from '../../views/model/questions.ts';
 import { ageOf } from '../../views/text.ts';
 import type { Deployment, Repository } from './schema.ts';
 
@@ -58,33 +57,6 @@ const previewLines = ({
 }: Deployment): readonly string[] => [
   `${branch} as ${owner}: ${state}, ${commitText(commit)}`,
   ...[...(message?.split('\n') ?? []), ...notes].map((line) => `  ${line}`),
-];
-
-const actions: readonly KindAction<Repository>[] = [
-  {
-    key: 'r',
-    hint: 'sync',
-    description: 'look for a new commit now',
-    role: 'developer',
-    label: ({ spec }) => (spec.paused ? undefined : 'Sync'),
-    run: (names) =>
-      send(names.map((name) => write(`sync repository/${name}`, (client) => client.repository(name).poll()))),
-  },
-  {
-    key: 'P',
-    hint: 'pause',
-    description: 'pause or resume its deployments',
-    role: 'developer',
-    label: ({ spec }) => (spec.paused ? 'Resume' : 'Pause'),
-    urgentHint: ({ spec }) => (spec.paused ? 'resume' : undefined),
-    run(names, world) {
-      const verb = world.objects.Repository.get(names[0])?.spec.paused === true ? 'resume' : 'pause';
-      return send(
-        names.map((name) => write(`${verb} repository/${name}`, (client) => client.repository(name)[verb]())),
-      );
-    },
-  },
-  deleteAction('Repository', () => 'its services keep running, its previews stop, and all volumes stay'),
 ];
 
 export const repositoryView: KindView<Repository> = {
@@ -149,7 +121,6 @@ export const repositoryView: KindView<Repository> = {
       },
     ];
   },
-  actions,
   problem: (repository) => {
     if (toneOf(repository) !== 'bad') return undefined;
     return { tone: 'bad', state: [span(stateOf(repository), 'bad')], why: problemOf(repository) ?? '' };

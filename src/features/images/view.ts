@@ -4,7 +4,6 @@ import type { Image } from '../../model/objects.ts';
 import type { ImageVariant } from '../../model/services/stored-image.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 import { formatBytes } from '../../views/text.ts';
 
 const sizeOf = (variants: readonly ImageVariant[]): string =>
@@ -42,5 +41,4 @@ export const imageView: KindView<Image> = {
     { title: 'Reference', value: referenceOf(image) },
     { title: 'Variants', value: image.spec.variants.map(variantText).join('\n') },
   ],
-  actions: [deleteAction('Image', () => 'new revisions and runs ask a registry for this name')],
 };

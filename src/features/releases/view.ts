@@ -3,7 +3,6 @@
 import type { Release } from '../../model/objects.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
-import { deleteAction } from '../../views/model/questions.ts';
 import { formatBytes } from '../../views/text.ts';
 
 export const releaseView: KindView<Release> = {
@@ -31,5 +30,4 @@ export const releaseView: KindView<Release> = {
     { title: 'Size', value: formatBytes(spec.bytes) },
     { title: 'Digest', value: spec.digest },
   ],
-  actions: [{ ...deleteAction('Release', () => 'machines can no longer download it'), role: 'admin' }],
 };

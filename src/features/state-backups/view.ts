@@ -62,7 +62,6 @@ export const backupView: KindView<Backup> = {
       tone: 'warn',
     },
   ],
-  actions: [],
   problem: (backup) => {
     const { state, isNewest } = backup.status;
     if (!isNewest || state === 'running' || state === 'complete') return undefined;

@@ -1,6 +1,5 @@
 // The view of backup targets.
 
-import type { OrionClient } from '../../client/client.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import {
   missingTargetProblem,
@@ -11,7 +10,6 @@ import {
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { deleteAction, testAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 
 const tones = {
@@ -36,12 +34,6 @@ function checksOf({ status: { checks = [] } }: BackupTarget): string {
         `${repository}: ${error === undefined ? 'passed' : 'failed'} at ${timeText(time)}`,
     )
     .join('\n');
-}
-
-async function test(client: OrionClient, name: string): Promise<string> {
-  const { nodes, problems } = await client.testTarget(name);
-  if (problems.length > 0) throw new Error(problems.join('; '));
-  return `it works on ${nodes.join(', ')}`;
 }
 
 export const backupTargetView: KindView<BackupTarget> = {
@@ -76,10 +68,6 @@ export const backupTargetView: KindView<BackupTarget> = {
     { title: 'Only on', value: target.status.identity?.node ?? '' },
     { title: 'Checks', value: checksOf(target) },
     { title: 'Problems', value: targetProblems(target).join('\n'), tone: 'warn' },
-  ],
-  actions: [
-    testAction('backup target', 'test whether the nodes can write to it', test),
-    { ...deleteAction('BackupTarget', () => 'its backups stay where they are'), role: 'admin' },
   ],
   problem: (target) => {
     const state = stateOf(target);

@@ -17,7 +17,6 @@ import { ageOf, formatBytes } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 import { givenNameOf, givenText } from '../../views/volumes/given-name.ts';
 import type { VolumeNames } from '../../views/volumes/volume-names.ts';
-import { volumeActions } from './view-actions.ts';
 
 const methods: Readonly<Record<CopyMethod, string>> = {
   snapshot: 'btrfs snapshot',
@@ -264,6 +263,5 @@ export const volumeView: KindView<Volume> = {
   alias: aliasOf,
   state: (one) => span(stateOf(one), toneOf(one)),
   facts: (one, { nowMs, volumeNames }) => facts(one, nowForAgesMs(one.status.asOf, nowMs), volumeNames),
-  actions: volumeActions,
   problem: problemOf,
 };

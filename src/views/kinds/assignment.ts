@@ -12,7 +12,6 @@ import { timeText } from '../time.ts';
 import { ageColumn, countColumn } from './columns.ts';
 import { workloadFacts, healthFacts } from './facts.ts';
 import type { KindView, Fact } from './kind-view.ts';
-import { replicaActions } from './replica-actions.ts';
 
 export const assignmentView: KindView<Assignment> = {
   page: {
@@ -66,7 +65,6 @@ export const assignmentView: KindView<Assignment> = {
   state: (one) => stateSpan(shownState(one)),
   facts: assignmentFacts,
   liveFacts: assignmentUsageLines,
-  actions: replicaActions,
   owner: ({ spec: { service, workload } }) =>
     workload.run === undefined
       ? { kind: 'Service', name: service }

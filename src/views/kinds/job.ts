@@ -14,7 +14,6 @@ import { ageSeconds } from '../model/wording.ts';
 import { ageOf, untilText } from '../text.ts';
 import { nameColumn, countColumn, ownerColumn } from './columns.ts';
 import { factOf, placementFact, workloadFacts } from './facts.ts';
-import { jobActions } from './job-actions.ts';
 import type { KindView } from './kind-view.ts';
 
 export const jobView: KindView<Job> = {
@@ -90,7 +89,6 @@ export const jobView: KindView<Job> = {
     ...workloadFacts(serviceSpecOf(one.spec)).filter(({ title }) => title !== 'Restart'),
   ],
   opens: 'runs',
-  actions: jobActions,
   problem(one, world) {
     const [blockage] = blockagesOf(one, world.assignmentsOfService(serviceNameOf(one.metadata.name)));
     if (blockage !== undefined) return { tone: 'bad', state: [stateSpan('blocked')], why: blockage };

@@ -151,8 +151,6 @@ export interface KindView<T> {
   readonly sections?: (item: T, context: LiveContext) => readonly Line[];
   /** The view that Enter opens in the terminal UI. Default: `describe`. */
   readonly opens?: ViewId;
-  /** In the order of the dashboard's buttons. */
-  readonly actions?: readonly KindAction<T>[];
   /** The object that it belongs to. The actions of that object also apply to its row. */
   readonly owner?: (item: T, world: World) => Ref | undefined;
   /** Lists it among the problems on the first page of both UIs. */

@@ -31,7 +31,7 @@ import { serviceView } from './service.ts';
 import { settingView } from './setting.ts';
 import { tokenView } from './token.ts';
 
-type ItemOf = ObjectOf & { readonly Peer: PeerView };
+export type ItemOf = ObjectOf & { readonly Peer: PeerView };
 
 /** Within an area, the dashboard's tabs have this order. */
 const kindViews: { readonly [Kind in KindName]: KindView<ItemOf[Kind]> } = {

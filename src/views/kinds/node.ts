@@ -20,7 +20,6 @@ import { timeText } from '../time.ts';
 import { nameColumn, ageColumn, labelsColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
 import type { KindView, Fact, KindContext, LiveContext } from './kind-view.ts';
-import { nodeActions } from './node-actions.ts';
 
 const barWidth = 5;
 const sparkWidth = 6;
@@ -121,7 +120,6 @@ export const nodeView: KindView<Node> = {
     ...world.assignmentsOfNode(one.metadata.name).map(replicaLine),
   ],
   opens: 'assignments',
-  actions: nodeActions,
   problem(one, _, nowMs) {
     const isReady = one.status.state === 'ready';
     const why = isReady

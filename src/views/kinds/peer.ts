@@ -7,7 +7,6 @@ import { duration, grouped } from '../model/wording.ts';
 import { formatBytes } from '../text.ts';
 import { field, heading } from './facts.ts';
 import type { KindView, Fact, KindContext } from './kind-view.ts';
-import { peerActions } from './peer-actions.ts';
 
 export const peerView: KindView<PeerView> = {
   page: {
@@ -93,7 +92,6 @@ export const peerView: KindView<PeerView> = {
           ...alarms.map((one) => [span(`  ${alertNameOf(one)}: `, 'bad'), span(one.message)]),
         ];
   },
-  actions: peerActions,
   problem: (peer) => {
     const absence = peer.voter ? absenceOf(peer) : undefined;
     return absence === undefined ? undefined : { tone: 'bad', state: [span(absence)], why: '' };

@@ -4,7 +4,6 @@ import type { Route } from '../../model/objects.ts';
 import { linkColumn, urlColumn, urlFact } from '../apps/url-columns.ts';
 import { readyBehind, routeProblem, targetOfRoute } from '../explain/route-state.ts';
 import { span } from '../model/cells.ts';
-import { deleteAction } from '../model/questions.ts';
 import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, ownerColumn } from './columns.ts';
 import type { KindView, Fact, KindContext } from './kind-view.ts';
@@ -49,7 +48,6 @@ export const routeView: KindView<Route> = {
   ],
   items: ({ world }) => [...world.objects.Route.values()].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1)),
   facts: (one, context) => [urlFact(one, context), ...routeFacts(one, context)],
-  actions: [deleteAction('Route', () => 'requests for it are no longer served')],
   problem({ spec }, world) {
     const why = routeProblem(spec, (name) => world.services.get(name));
     return why === undefined ? undefined : { tone: 'warn', state: [span('unavailable')], why };

@@ -14,7 +14,6 @@ import { runSpan } from '../model/job-state.ts';
 import { formatDuration } from '../text.ts';
 import { nameColumn, ageColumn, countColumn } from './columns.ts';
 import { factOf } from './facts.ts';
-import { runActions } from './job-actions.ts';
 import type { KindView } from './kind-view.ts';
 
 export const runView: KindView<Run> = {
@@ -53,6 +52,5 @@ export const runView: KindView<Run> = {
     { title: 'State', value: shownRunState(one), tone: runSpan(one).tone },
     ...runStatements(one, nowMs).map(factOf),
   ],
-  actions: runActions,
   owner: ({ spec }) => ({ kind: 'Job', name: spec.job }),
 };

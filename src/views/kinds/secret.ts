@@ -5,7 +5,7 @@ import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import { field } from './facts.ts';
 import type { KindView } from './kind-view.ts';
-import { deleteUnused, usersText } from './value-users.ts';
+import { usersText } from './value-users.ts';
 
 export const secretView: KindView<Secret> = {
   page: {
@@ -34,5 +34,4 @@ export const secretView: KindView<Secret> = {
   liveFacts: ({ metadata }, { world }) => [
     field('Used by', usersText(world, 'Secret', metadata.name) || 'nothing'),
   ],
-  actions: [deleteUnused('Secret')],
 };

@@ -26,7 +26,6 @@ import { serviceUsageLines } from '../pages/usage-lines.ts';
 import { nameColumn, ageColumn, countColumn, ownerColumn, labelsColumn } from './columns.ts';
 import { factOf, placementFact, workloadFacts, healthFacts, field, heading } from './facts.ts';
 import type { KindView, Fact, KindContext, LiveContext } from './kind-view.ts';
-import { serviceActions } from './service-actions.ts';
 
 const barWidth = 10;
 /** The indentation of a replica below its service. */
@@ -123,7 +122,6 @@ export const serviceView: KindView<Service> = {
       .assignmentsOfService(one.metadata.name)
       .map((replica) => replicaSummary(replica, context)),
   ],
-  actions: serviceActions,
   problem(one, world) {
     const { word, tone, why } = stateIn(world, one);
     if (tone !== 'bad' && tone !== 'warn') {

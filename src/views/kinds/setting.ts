@@ -7,7 +7,7 @@ import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
 import type { KindView } from './kind-view.ts';
-import { deleteUnused, usersText } from './value-users.ts';
+import { usersText } from './value-users.ts';
 
 export const settingView: KindView<Setting> = {
   page: {
@@ -36,5 +36,4 @@ export const settingView: KindView<Setting> = {
   ],
   sections: ({ spec }) => [...heading('Text'), ...spec.data.split('\n').map((line) => [span(`  ${line}`)])],
   opens: 'yaml',
-  actions: [deleteUnused('Setting')],
 };

@@ -1,12 +1,12 @@
 // The actions that start and end silences.
 
 import { alertLimits } from '../../features/alerts/limits.ts';
-import type { Alert, Silence } from '../../features/alerts/schema.ts';
+import type { Alert } from '../../features/alerts/schema.ts';
 import { durationMs } from '../../lib/duration.ts';
+import { silencesOf } from '../explain/alert-text.ts';
 import { type Outcome, say } from '../model/outcome.ts';
 import { ask, line, send, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';
-import type { World } from '../model/world.ts';
 import type { KindAction } from './kind-view.ts';
 
 export const silenceDurationHint = `a duration such as 30m, 2h or 7d, up to ${alertLimits.silenceSecondsMax / 86_400}d`;
@@ -16,9 +16,6 @@ export function silenceSeconds(text: string): number | undefined {
   const seconds = Math.floor((durationMs(text.trim()) ?? 0) / 1_000);
   return seconds > 0 && seconds <= alertLimits.silenceSecondsMax ? seconds : undefined;
 }
-
-export const silencesOf = (world: World, alert: string): readonly Silence[] =>
-  [...world.objects.Silence.values()].filter(({ spec }) => spec.alert === alert);
 
 function silence(alerts: readonly string[], duration: string): Outcome {
   const forSeconds = silenceSeconds(duration);

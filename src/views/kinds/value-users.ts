@@ -1,15 +1,12 @@
-// The objects that use a secret or a setting, and its deletion, which the cluster refuses while there are any.
+// The objects that use a secret or a setting.
 
 import type { OrionObject } from '../../model/objects.ts';
 import { secretUsesIn } from '../../model/security/secret-uses.ts';
 import { settingsOf } from '../../model/services/references.ts';
-import { say } from '../model/outcome.ts';
-import { deleteAction } from '../model/questions.ts';
 import { refOf, refText } from '../model/refs.ts';
 import type { World } from '../model/world.ts';
-import type { KindAction } from './kind-view.ts';
 
-type ValueKind = 'Secret' | 'Setting';
+export type ValueKind = 'Secret' | 'Setting';
 
 /** The settings of the cluster are YAML, whose parser would double the size of the dashboard's first view. */
 const secretKeys = /^[^#\n]*?\b(?:secret|clientSecret)["']?:\s*["']?([\w.-]+)/gm;
@@ -49,17 +46,3 @@ function usersIn(world: World): ReadonlyMap<string, ReadonlySet<string>> {
 /** `web, job/backup`. Empty if nothing uses it. */
 export const usersText = (world: World, kind: ValueKind, name: string): string =>
   [...(usersIn(world).get(`${kind}/${name}`) ?? [])].sort().join(', ');
-
-export function deleteUnused(kind: ValueKind): KindAction<OrionObject> {
-  const deletion = deleteAction(kind, () => 'its value is lost permanently');
-  return {
-    ...deletion,
-    label: ({ metadata }, world) => (usersText(world, kind, metadata.name) === '' ? 'Delete' : undefined),
-    run(names, world) {
-      const name = names.find((one) => usersText(world, kind, one) !== '');
-      return name === undefined
-        ? deletion.run(names, world)
-        : say(`${refText({ kind, name })} is used by ${usersText(world, kind, name)}`);
-    },
-  };
-}

@@ -1,10 +1,10 @@
-// Finds the actions that apply to the selected or marked rows, from the descriptors of their kinds.
+// Finds the actions that apply to the selected or marked rows.
 //
 // A row also has the actions of its owners, so `S` on a replica scales its service. Its own action wins if both use a key. Deletion is
 // never inherited.
 
+import { kindActions } from '../kinds/action-list.ts';
 import type { KindAction, Names } from '../kinds/kind-view.ts';
-import { kindView } from '../kinds/list.ts';
 import { withOwners } from '../kinds/owners.ts';
 import { undoAction } from '../kinds/service-actions.ts';
 import { neededRole } from './needed-role.ts';
@@ -46,7 +46,7 @@ export function offersFor(targets: readonly Ref[], world: World): readonly Offer
     const names: Names = [name, ...others];
     const item = itemOf(world, { kind, name });
     if (kind === 'App') continue; // src/views/apps/actions.ts
-    const actions = kind === 'Revision' ? [undoAction(subject.revision)] : (kindView(kind).actions ?? []);
+    const actions = kind === 'Revision' ? [undoAction(subject.revision)] : kindActions(kind);
     for (const action of actions as readonly KindAction<Listed>[]) {
       const { key, hint, urgentHint, run } = action;
       if (taken.has(key) || (key === deleteKey && kind !== subject.kind)) continue;

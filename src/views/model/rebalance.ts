@@ -1,10 +1,9 @@
-// A rebalance in both UIs: its confirmation, its progress and its end. The cluster makes the moves (src/features/rebalance/).
+// Starts and stops a rebalance in both UIs. The cluster makes the moves (src/features/rebalance/).
 
-import { queuedMoves, rebalanceEnds } from '../../model/scheduling/rebalance.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import type { Change } from './messages.ts';
-import { type Outcome, say } from './outcome.ts';
+import type { Outcome } from './outcome.ts';
 import { ask, askAfter, line, listed, write } from './questions.ts';
+import { rebalanceNote } from './rebalance-progress.ts';
 import { moveText, plural } from './wording.ts';
 import type { World } from './world.ts';
 
@@ -51,21 +50,4 @@ function confirmation(moves: readonly PlannedMove[]): Outcome {
     ),
   ];
   return { kind: 'ask', question: { title: 'Rebalance', lines, writes, isHarmless: true } };
-}
-
-/** The progress, for a title line or a banner. Undefined unless a rebalance runs. */
-export function rebalanceNote({ nodes }: World): string | undefined {
-  const [move, ...later] = queuedMoves(nodes.values());
-  return move && `rebalance: ${moveText(move)}${later.length > 0 ? `, then ${later.length} more` : ''}`;
-}
-
-/** Reports the end of a rebalance, if it is among `changes`. */
-export function rebalanceEnd(changes: readonly Change[]): Outcome | undefined {
-  for (const { type, object } of changes) {
-    if (type === 'DELETED' || object.kind !== 'Event') continue;
-    const { reason, message } = object.spec;
-    if (reason === rebalanceEnds.done) return say(message, 'good');
-    if (reason === rebalanceEnds.failed) return say(message, 'bad');
-  }
-  return undefined;
 }

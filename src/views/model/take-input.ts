@@ -3,7 +3,7 @@
 import type { Freshness } from './freshness.ts';
 import type { Input, Now } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
-import { rebalanceEnd } from './rebalance.ts';
+import { rebalanceEnd } from './rebalance-progress.ts';
 import type { World } from './world.ts';
 
 interface Live {

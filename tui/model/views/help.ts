@@ -1,6 +1,7 @@
 // Help: all views, keys and commands, generated from the tables that implement them.
 
 import { appActions } from '../../../src/views/apps/actions.ts';
+import { kindActions } from '../../../src/views/kinds/action-list.ts';
 import { kindNames, kindView } from '../../../src/views/kinds/list.ts';
 import { commonActions, keyText } from '../../../src/views/model/actions.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
@@ -52,8 +53,9 @@ function appLines(): readonly Line[] {
 /** The actions of each kind that the terminal UI lists. */
 const actionLines = (): readonly Line[] =>
   kindNames.flatMap((kind) => {
-    const { page, role, actions } = kindView(kind);
-    if (role !== undefined || actions === undefined) return [];
+    const { page, role } = kindView(kind);
+    const actions = kindActions(kind);
+    if (role !== undefined || actions.length === 0) return [];
     const entries = actions.map(({ key, description }) => entry(keyText(key), description));
     return [[], heading(page.title)].concat(entries);
   });
