@@ -22,6 +22,7 @@ import { write } from './steps.ts';
 import { writeFile } from './web-image.ts';
 
 const app = { name: 'notes' };
+const source = 'https://github.com/example/notes';
 
 const project = {
   'x-orion': { update: { tags: '^1' } },
@@ -44,7 +45,7 @@ function publishNotes(tag: string): void {
   publishLayers(`notes:${tag}`, [{ file, digest }], {
     Env: ['PATH=/bin'],
     Cmd: ['sh', '-c', script],
-    Labels: { 'org.opencontainers.image.source': 'https://github.com/example/notes' },
+    Labels: { 'org.opencontainers.image.source': source },
   });
 }
 
@@ -63,6 +64,8 @@ export const dashboard: Scenario = () => {
     const { page } = tab;
     await button(page, 'Update').click();
     await see(page.getByRole('dialog'), change);
+    const notes = page.getByRole('dialog').getByRole('link', { name: 'Release notes' });
+    assert.equal(await notes.getAttribute('href'), `${source}/releases`);
     await button(page, 'Update notes').click();
     await see(page, 'trying them on a copy');
     await see(page, 'The app was updated');
@@ -109,7 +112,7 @@ export const dashboard: Scenario = () => {
       await page.evaluate('window.isFirstLoad = true');
       await holder.power('pull');
       const pulledMs = performance.now();
-      await see(page.getByRole('main'), new RegExp(`${holder.name} (is|has been) (down|unreachable)`));
+      await see(page.getByRole('main'), `The machine ${holder.name} is down`);
       await see(page, /^Live$/);
       write(`the page showed the loss after ${Math.round((performance.now() - pulledMs) / 1_000)} s`);
       assert.equal(await page.evaluate('window.isFirstLoad'), true);
