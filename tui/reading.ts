@@ -15,20 +15,20 @@ export async function performRead(read: Read, client: OrionClient, signal: Abort
     case 'role':
       return { kind: 'role', role: valueOf(await fetched(client.whoami()))?.role };
     case 'apps':
-      return { kind: 'apps', response: await fetched(readSurvival(client)) };
+      return { kind: 'apps', response: await fetched(readSurvival(client), 'terminal') };
     case 'revisions': {
       const past = readAppHistory(client, read.app.app).then((revisions) => ({ revisions }));
-      return { kind: 'past', into: read.into, response: await fetched(past) };
+      return { kind: 'past', into: read.into, response: await fetched(past, 'terminal') };
     }
     case 'timeline': {
       const past = dataOfApp(read.app)
         .readTimeline(client)
         .then((timeline) => ({ timeline }));
-      return { kind: 'past', into: read.into, response: await fetched(past) };
+      return { kind: 'past', into: read.into, response: await fetched(past, 'terminal') };
     }
     case 'next': {
       const { question, next } = read;
-      const response = await fetched(next(client, signal));
+      const response = await fetched(next(client, signal), 'terminal');
       const outcome =
         'value' in response ? response.value : ask(question.title, [line(response.error, 'bad')], []);
       return { kind: 'prepared', question, outcome };

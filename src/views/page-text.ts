@@ -3,6 +3,7 @@
 import type { Issue } from '../lib/errors.ts';
 import { objectKinds } from '../model/kinds.ts';
 import { toNoun } from '../model/refusals/template.ts';
+import { counterpartOf } from './page-commands.ts';
 import { printable } from './text.ts';
 import type { VolumeNames } from './volumes/volume-names.ts';
 
@@ -12,13 +13,29 @@ const nouns = new Map(
 );
 const joinedNouns = new RegExp(String.raw`(?<![\w/-])(${[...nouns.keys()].join('|')})/`, 'g');
 
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** `backuptarget/nas` becomes `backup target nas`. */
 export const withNouns = (text: string): string =>
   text.replaceAll(joinedNouns, (_, kind: string) => `${nouns.get(kind)} `);
 
-/** Prose and code in turns, beginning with prose. Commands keep working. */
+/** "Run `orion restart web`" becomes "Use “Restart” on the page of web". */
+const withCounterparts = (text: string): string =>
+  text.replaceAll(
+    /(\b[Rr]un )?`orion ([^`]+)`/g,
+    (all, verb: string | undefined, command: string, at: number) => {
+      const counterpart = counterpartOf(command);
+      if (counterpart === undefined) return all;
+      const phrase =
+        verb === undefined ? counterpart : `${counterpart.startsWith('the') ? 'see' : 'use'} ${counterpart}`;
+      const beginsSentence = verb === undefined ? /(^|\. )$/.test(text.slice(0, at)) : verb === 'Run ';
+      return beginsSentence ? capitalized(phrase) : phrase;
+    },
+  );
+
+/** Prose and code in turns, beginning with prose. A command stays only if no page does its work, and then it keeps working. */
 export const messageParts = (text: string, names: VolumeNames): readonly string[] =>
-  printable(names.inText(text))
+  printable(names.inText(withCounterparts(text)))
     .split(/`([^`]+)`/)
     .map((part, at) => (at % 2 === 0 ? withNouns(part) : part));
 
@@ -36,7 +53,6 @@ export function fieldIssueText({ path, message }: Issue): string {
           .replaceAll(/\[\d+\]/g, '')
           .split('.')
           .at(-1) ?? '');
-  const field =
-    variable ?? (/^[a-z][a-zA-Z]*$/.test(key) ? toNoun(key).replace(/^./, (one) => one.toUpperCase()) : key);
+  const field = variable ?? (/^[a-z][a-zA-Z]*$/.test(key) ? capitalized(toNoun(key)) : key);
   return field === '' ? message : `${field}: ${message}`;
 }

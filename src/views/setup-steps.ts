@@ -12,7 +12,7 @@ export type SetupForm = 'address' | 'target' | 'volumes' | 'sheet' | 'channel';
 
 export type NextStep =
   | { readonly kind: 'done' }
-  /** An earlier step comes first. */
+  /** For an earlier step, or for the cluster. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'command'; readonly line: string }
   | { readonly kind: 'form'; readonly form: SetupForm }
@@ -51,8 +51,7 @@ function voterStep({ cluster }: World, isSecure: boolean): Progress {
   const voters = cluster?.quorum.voters ?? 0;
   const missing = 3 - (cluster?.peers.length ?? 0);
   if (voters >= 3) return { text: `${voters} peers vote.`, next: done };
-  if (missing <= 0)
-    return { text: 'The new peers vote once they have caught up.', next: command('orion cluster status') };
+  if (missing <= 0) return { text: 'The new peers vote once they have caught up.', next: { kind: 'wait' } };
   if (!isSecure) return secureFirst;
   return {
     text: `Optional: ${missing > 1 ? 'a second machine adds copies, and ' : ''}a third, or a witness (--witness), adds automatic failover. This prints the line to run on it:`,
@@ -71,7 +70,10 @@ function addressStep({ objects, nodes }: World): Progress {
     };
   const { spec, status } = shared;
   if (status.state === 'active') return { text: `${spec.address} is on ${status.holder}.`, next: done };
-  return { text: `No node holds ${spec.address} yet.`, next: command('orion describe address shared') };
+  return {
+    text: `No node holds ${spec.address} yet: \`orion describe address shared\` shows why.`,
+    next: { kind: 'wait' },
+  };
 }
 
 function backupStep(world: World): Progress {

@@ -14,13 +14,20 @@ test('a refusal is told in words of the screen, and never in those that the API 
     expect(text).not.toContain(help);
   }
   expect(
-    failureText(problem('NO_QUORUM', 'Two of three are missing', 'Nothing was applied. Bring them.')),
+    failureText(
+      problem('NO_QUORUM', 'Two of three are missing', 'Nothing was applied. Bring them.'),
+      'terminal',
+    ),
   ).toBe('Two of three are missing. Nothing was applied. Check the peers with :raft.');
 });
 
 test('what a later peer says, or nobody did, is told as it is', () => {
   expect(failureText(problem('TEAPOT' as ErrorCode, 'No coffee.', 'Take tea.'))).toBe('No coffee. Take tea.');
   expect(failureText(new OrionError('UNREACHABLE', 'No peer answered'))).toBe('No peer answered');
+});
+
+test('code that both UIs share names neither a key nor a page', () => {
+  expect(failureText(problem('NO_LEADER', 'No leader', ''))).toBe('No leader');
 });
 
 test('a page gives no advice about keys of the terminal', () => {

@@ -4,7 +4,7 @@ import { isKind } from '../../src/model/kinds.ts';
 import { memberOfRow } from '../../src/views/federation/overview.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
 import { offerFor } from '../../src/views/model/actions.ts';
-import { setFilter } from '../../src/views/model/list-state.ts';
+import { setFilter } from '../../src/views/model/filter.ts';
 import { pauseLog, scrollLog, searchLog } from '../../src/views/model/log-session.ts';
 import type { Mouse } from '../../src/views/model/messages.ts';
 import { say } from '../../src/views/model/outcome.ts';

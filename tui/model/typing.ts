@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { keyedOptions } from '../../src/views/model/dialog.ts';
-import { setFilter } from '../../src/views/model/list-state.ts';
+import { setFilter } from '../../src/views/model/filter.ts';
 import { type Outcome, say } from '../../src/views/model/outcome.ts';
 import { runCommand, verbs } from '../../src/views/model/verbs.ts';
 import { appCommand } from './apps/keys.ts';

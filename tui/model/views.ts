@@ -13,6 +13,7 @@ import { appRevisionsTable, dataView } from './apps/past.ts';
 import { appsView } from './apps/table.ts';
 import { clustersView } from './views/clusters.ts';
 import { describeView } from './views/describe.ts';
+import { emptyTexts } from './views/empty-texts.ts';
 import { helpView } from './views/help.ts';
 import { logsView } from './views/logs.ts';
 import { raftView } from './views/raft.ts';
@@ -24,7 +25,7 @@ import { yamlView } from './views/yaml.ts';
 
 const unordered: readonly View[] = [
   pulseView,
-  ...shownKinds.map((kind) => (kind === 'Cluster' ? clustersView : listView(kind))),
+  ...shownKinds.map((kind) => (kind === 'Cluster' ? clustersView : listView(kind, emptyTexts[kind]))),
   raftView,
   timelineView,
   xrayView,

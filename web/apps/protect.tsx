@@ -17,7 +17,7 @@ import { useOnce } from '../live/once.ts';
 import { client } from '../session/session.ts';
 import { closeDialog } from '../ui/modal.tsx';
 import { Close, Pending } from '../ui/notices.tsx';
-import { capitalized, prose } from '../ui/text.tsx';
+import { capitalized, prose, withCode } from '../ui/text.tsx';
 
 export function Protect({ subject }: { readonly subject: AppSubject }): VNode {
   const response = useOnce((signal) => planProtectionOf(client, subject, signal));
@@ -52,7 +52,7 @@ function Choice({ subject, plan }: Props): VNode {
             {printable(row.title)}{' '}
             {row.bytes !== undefined && <span class="dim">{formatBytes(row.bytes)}</span>}
           </span>
-          <span class="dim small">{printable(capitalized(row.result))}</span>
+          <span class="dim small">{withCode(capitalized(row.result))}</span>
         </label>
       ))}
       <Verdict key={rows.map(({ title }) => title).join()} subject={subject} plan={{ ...plan, rows }} />

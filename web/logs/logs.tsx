@@ -9,6 +9,8 @@ import { loggedAppOf, type LogLine } from '../../src/protocol/agent/logs.ts';
 import { withoutEscapes } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
+import { downloadText } from '../ui/download.ts';
+import { withCode } from '../ui/text.tsx';
 import { asText, Lines, writerOf } from './lines.tsx';
 import { useLogStream } from './stream.ts';
 
@@ -100,7 +102,7 @@ export function Logs({ source }: { readonly source: string }): VNode {
       </div>
       {problem !== undefined && (
         <p class="notice warn" role="alert">
-          {problem}
+          {withCode(problem)}
         </p>
       )}
       <Lines
@@ -159,7 +161,5 @@ function download(source: string, lines: readonly LogLine[]): void {
   const text = lines
     .map((one) => `${writerOf(one)} ${one.time} ${asText(withoutEscapes(one.line))}\n`)
     .join('');
-  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
-  Object.assign(document.createElement('a'), { href, download: `${source}.log` }).click();
-  URL.revokeObjectURL(href);
+  downloadText(`${source}.log`, text);
 }

@@ -6,12 +6,11 @@ import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { appOf } from '../../src/views/explain/headline.ts';
 import { answerTones, type Verdict, verdictOf } from '../../src/views/explain/loss.ts';
 import { type Fetched, valueOf } from '../../src/views/model/response.ts';
-import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { client } from '../session/session.ts';
 import { lazy } from '../ui/lazy.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Badge, capitalized } from '../ui/text.tsx';
+import { Badge, capitalized, withCode } from '../ui/text.tsx';
 import { usePlans } from './loss-plans.ts';
 
 const nodesMax = 12;
@@ -61,7 +60,7 @@ export function Losses(): VNode {
                 <summary>
                   <span class="strong">{node}</span>
                   <Badge text={capitalized(answer)} tone={isBySize ? 'plain' : answerTones[answer]} />
-                  <span class="dim">{printable(reason)}</span>
+                  <span class="dim">{withCode(reason)}</span>
                 </summary>
                 {plan && wasOpened && <LossEffects node={node} plan={plan} wallMs={wallMs} />}
               </details>

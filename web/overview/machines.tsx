@@ -54,7 +54,7 @@ export function Machines(): VNode {
           title="Nodes"
           aside={<a href="/nodes">{nodes.length > nodesMax ? `All ${nodes.length} nodes` : 'All nodes'}</a>}
         >
-          {nodes.length === 0 && <Empty text="No nodes yet: orion agent start" />}
+          {nodes.length === 0 && <Empty text="No nodes yet: `orion agent start` adds one" />}
           <ul class="list">
             {nodes.slice(0, nodesMax).map((node) => (
               <InstalledMachine key={node.metadata.name} node={node} />

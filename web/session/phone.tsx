@@ -10,6 +10,7 @@ import { type Fetched, valueOf } from '../../src/views/model/response.ts';
 import { printable } from '../../src/views/text.ts';
 import { member } from '../federation/member.ts';
 import { closeDialog } from '../ui/modal.tsx';
+import { withCode } from '../ui/text.tsx';
 import { type Origins, readOrigins } from './origins.ts';
 import { hub, useSession } from './session.ts';
 
@@ -48,7 +49,7 @@ export function PhoneLogin(): VNode {
       )}
       {response !== undefined && 'error' in response && (
         <p class="notice bad" role="alert">
-          {printable(response.error)}
+          {withCode(response.error)}
         </p>
       )}
       {offer !== undefined && <Instructions offer={offer} />}

@@ -1,4 +1,5 @@
-// Shows the problems of a form. One that begins with the label or the name of a field, as in `Image: is required`, stands at that field.
+// Shows the problems of a form. One that begins with the label or the name of a field, as in `Image: is required`, stands at that
+// field, under its label.
 
 import { type RefObject, render, type VNode } from 'preact';
 import { useId, useLayoutEffect, useState } from 'preact/hooks';
@@ -8,14 +9,21 @@ type Control = HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement;
 
 const keyOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z\d]/g, '');
 
+/** Without a remark, such as that of `Lifetime (empty: until revoked)`. A variable has no label. */
+const labelOf = ({ labels }: Control): string | undefined =>
+  [...(labels?.[0]?.childNodes ?? [])]
+    .find((one) => one instanceof Text)
+    ?.textContent?.split(/ \(|,/)[0]
+    ?.trim();
+
 /** A variable is known by the name that the user has typed. */
 function controlFor(form: HTMLElement, field: string): Control | undefined {
   const controls = [...form.querySelectorAll<Control>('input, textarea, select')];
-  const labelOf = ({ labels }: Control): string => `${labels?.[0]?.textContent ?? ''} `.toLowerCase();
+  const wordsOf = (text = ''): string => `${text.toLowerCase()} `;
   return (
     controls.find(({ name }) => name !== '' && keyOf(name) === keyOf(field)) ??
-    controls.find((one) => labelOf(one) === `${field.toLowerCase()} `) ??
-    controls.find((one) => labelOf(one).startsWith(`${field.toLowerCase()} `)) ??
+    controls.find((one) => wordsOf(labelOf(one)) === wordsOf(field)) ??
+    controls.find((one) => wordsOf(labelOf(one)).startsWith(wordsOf(field))) ??
     controls.find((one) => one.closest('.variable') !== null && one.value === field)
   );
 }
@@ -24,7 +32,8 @@ function controlFor(form: HTMLElement, field: string): Control | undefined {
 function attach(control: Control, text: string, id: string): () => void {
   const note = Object.assign(document.createElement('p'), { id, className: 'field-problem small bad' });
   note.setAttribute('role', 'alert');
-  render(<>{withCode(text)}</>, note);
+  const labelled = text.replace(/^[^:]+/, (field) => labelOf(control) || field);
+  render(<>{withCode(labelled)}</>, note);
   (control.closest('.field, .variable, label') ?? control).after(note);
   control.setAttribute('aria-invalid', 'true');
   control.setAttribute('aria-errormessage', id);

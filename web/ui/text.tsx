@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import type { Line, Span } from '../../src/views/model/cells.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
-import { messageParts, withNouns } from '../../src/views/page-text.ts';
+import { capitalized, messageParts, withNouns } from '../../src/views/page-text.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
 import { volumeNamesIn } from '../../src/views/volumes/volume-names.ts';
@@ -12,7 +12,7 @@ import { store } from '../live/store.ts';
 import { Url } from '../overview/links.tsx';
 import { pathOf } from '../paths.ts';
 
-export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export { capitalized };
 
 /** A line of a view model; its tones are CSS classes. */
 export const spans = (line: Line): ComponentChildren =>
@@ -31,6 +31,9 @@ export const withCode = (text: string): ComponentChildren =>
   messageParts(text, volumeNamesIn(store.world)).map((part, at) =>
     at % 2 === 0 ? part : <code>{part}</code>,
   );
+
+/** As `withCode`, for an attribute. */
+export const plainText = (text: string): string => messageParts(text, volumeNamesIn(store.world)).join('');
 
 /** As `spans`, for a line that is a message, and not a text of the user. */
 export const prose = (line: Line): ComponentChildren =>

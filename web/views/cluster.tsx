@@ -10,7 +10,7 @@ import { store } from '../live/store.ts';
 import { StandbyPeers } from '../session/standby.tsx';
 import { Empty, Panel, Tile } from '../ui/parts.tsx';
 import { Table } from '../ui/table.tsx';
-import { Badge } from '../ui/text.tsx';
+import { Badge, withCode } from '../ui/text.tsx';
 import { QuorumTile } from './quorum.tsx';
 
 export function Cluster(): VNode {
@@ -40,7 +40,7 @@ export function Cluster(): VNode {
         {alarms.map((problem) => (
           <p>
             <Badge text={alertNameOf(problem)} tone="bad" /> <strong>{printable(problem.peer)}</strong> since{' '}
-            {timeText(problem.sinceMs)}: {printable(problem.message)}
+            {timeText(problem.sinceMs)}: {withCode(problem.message)}
           </p>
         ))}
       </Panel>

@@ -13,7 +13,7 @@ import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
 import { Table } from '../ui/table.tsx';
-import { Link } from '../ui/text.tsx';
+import { plainText, Link } from '../ui/text.tsx';
 import { Regarding } from './latest-events.tsx';
 import type { About } from './lists.tsx';
 
@@ -77,7 +77,7 @@ function Lane({ events, spanMs }: { readonly events: readonly Event[]; readonly 
     const tone = isDeployment(event) ? 'accent' : spec.type === 'Warning' ? 'warn' : 'dim';
     const right = `${(100 * Math.round((slots * ageOf(event)) / spanMs)) / slots}%`;
     if (marks.has(tone + right)) continue;
-    const title = printable(`${timeText(status.lastSeen)} ${spec.reason}: ${spec.message}`);
+    const title = plainText(`${timeText(status.lastSeen)} ${spec.reason}: ${spec.message}`);
     marks.set(tone + right, <span class={`mark ${tone}`} style={{ right }} title={title} />);
   }
   return <div class="lane">{[...marks.values()]}</div>;

@@ -7,13 +7,14 @@ import { newestOf, seriesOf } from '../../src/views/model/graph.ts';
 import { type Ref } from '../../src/views/model/refs.ts';
 import { duration } from '../../src/views/model/wording.ts';
 import { latestFirst } from '../../src/views/pages/events.ts';
-import { formatBytes, coresOf, printable } from '../../src/views/text.ts';
+import { formatBytes, coresOf } from '../../src/views/text.ts';
 import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { client } from '../session/session.ts';
 import type { Graph, Mark } from '../ui/chart.tsx';
 import { lazy } from '../ui/lazy.tsx';
+import { withCode } from '../ui/text.tsx';
 import { isDeployment } from './events.tsx';
 import type { About } from './lists.tsx';
 
@@ -100,7 +101,7 @@ export function Graphs({ subject }: About): VNode | null {
         </div>
       )}
       {'error' in response ? (
-        <p class="notice dim">No graphs: {printable(response.error)}</p>
+        <p class="notice dim">No graphs: {withCode(response.error)}</p>
       ) : (
         <Charts {...response.value} />
       )}

@@ -114,7 +114,7 @@ const Checks = ({ filters }: Pick<NodeVerdict, 'filters'>): VNode => (
     {filters.map(({ filter, passed, detail, remedy }) => (
       <>
         <dt>{filter}</dt>
-        <dd class={passed ? undefined : 'bad'}>{printable(readable(detail))}</dd>
+        <dd class={passed ? undefined : 'bad'}>{withCode(readable(detail))}</dd>
         {remedy !== undefined && <dd>{withCode(remedy)}</dd>}
       </>
     ))}

@@ -49,7 +49,7 @@ export const addressView: KindView<SharedAddress> = {
     description: 'the shared address, the kept addresses of nodes, and their holders',
   },
   area: 'Network',
-  empty: 'no shared address: `orion address set ADDRESS` adds one',
+  empty: 'no shared address',
   columns: [
     nameColumn,
     { title: 'ADDRESS', cell: ({ spec }) => spec.address },

@@ -70,7 +70,7 @@ export const alertView: KindView<Alert> = {
     description: 'rules, and built-in alerts that fire',
   },
   area: 'Activity',
-  empty: 'no alerts: add spec.channels to a manifest for the built-in ones, spec.alerts for rules',
+  empty: 'no alerts: the built-in ones begin with the first channel',
   columns: [
     { ...nameColumn, ui: { max: 24, rigid: true } },
     { title: 'STATE', cell: wordOf, tone: toneOf, ui: { sort: rankOf, rigid: true } },
@@ -123,7 +123,7 @@ export const silenceView: KindView<Silence> = {
     description: 'alerts that send no messages',
   },
   area: 'Activity',
-  empty: 'no silences: `orion silence NAME --for 2h` adds one',
+  empty: 'no silences: the page of an alert has “Silence”',
   columns: [
     nameColumn,
     {

@@ -14,7 +14,7 @@ export const certificateView: KindView<Certificate> = {
     description: 'certificates of routes, and when they expire',
   },
   area: 'Network',
-  empty: 'no certificates: a route with "tls: auto" gets one',
+  empty: 'no certificates: a route with HTTPS gets one',
   columns: [
     nameColumn,
     { title: 'HOSTS', cell: ({ spec }) => spec.hosts.join(','), leaves: 3 },

@@ -31,7 +31,7 @@ export const channelView: KindView<Channel> = {
     description: 'where alerts are sent, and why a delivery fails',
   },
   area: 'Activity',
-  empty: 'no channels: add spec.channels to a manifest',
+  empty: 'no channels',
   columns: [
     nameColumn,
     { title: 'TYPE', cell: ({ spec }) => channelTypeOf(spec) },

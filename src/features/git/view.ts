@@ -67,7 +67,7 @@ export const repositoryView: KindView<Repository> = {
     description: 'followed git repositories, and their commits',
   },
   area: 'Apps',
-  empty: 'no repositories: `orion git follow NAME URL` adds one',
+  empty: 'no repositories: “Deploy” can follow one',
   columns: [
     nameColumn,
     { title: 'URL', cell: ({ spec }) => spec.url, leaves: 1, ui: { from: 120, max: 50 } },

@@ -44,7 +44,7 @@ export const backupTargetView: KindView<BackupTarget> = {
     description: 'where the backups of volumes are kept',
   },
   area: 'Data',
-  empty: 'no backup targets: `orion target add NAME REPOSITORY` adds one',
+  empty: 'no backup targets',
   columns: [
     nameColumn,
     { title: 'STATE', cell: stateOf, tone: (target) => tones[stateOf(target)] },

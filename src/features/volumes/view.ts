@@ -210,7 +210,7 @@ export const volumeView: KindView<Volume> = {
     description: 'volumes with their nodes, copies and backups',
   },
   area: 'Data',
-  empty: 'no volumes: "mounts: [{ volume: NAME }]" in a service creates one',
+  empty: 'no volumes: an app gets them for the directories whose data must last',
   columns: [
     {
       ...nameColumn,

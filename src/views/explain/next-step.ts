@@ -24,7 +24,7 @@ const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
   SOURCE_FAILED: 'Fix the files or their build, and deploy again.',
   BUILD_FAILED: 'Fix the Dockerfile, and deploy again.',
   IMAGE_FAILED:
-    'Check the name and tag in `image`, and that the node can reach the registry and log in to it.',
+    'Check the name and tag of its image, and that the node can reach the registry and log in to it.',
   HOOK_FAILED: 'Fix `hooks.beforeStart`, and deploy again.',
   VOLUME_MISSING: 'Check the disk of the node, and `orion get volumes` for a copy or backup.',
   KEEP_FAILED: 'Remove that cause, or set `keepBeforeRollout: 0` for the volume, and deploy again.',

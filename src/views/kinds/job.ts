@@ -24,7 +24,7 @@ export const jobView: KindView<Job> = {
     description: 'jobs with their last, next and missed runs; Enter shows the runs',
   },
   area: 'Jobs',
-  empty: 'no jobs: list them under jobs in orion.yaml',
+  empty: 'no jobs',
   columns: [
     nameColumn,
     { title: 'STARTS', cell: causesText, leaves: 2, isCut: true, ui: { max: 28, from: 70 } },

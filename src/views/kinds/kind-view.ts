@@ -99,7 +99,7 @@ export interface KindAction<T> {
   readonly description: string;
   /** The role that it requires. Absent: it only reads, and also works with `--read-only`. */
   readonly role?: Role;
-  /** What it does to its object, which may need a higher role for that. Default, with a role: `change`. */
+  /** Its effect on its object, which may need a higher role for that. Default, with a role: `change`. */
   readonly ability?: Ability;
   /** The text of its button. Without one, the dashboard offers the action only if it reads. */
   readonly label?: string | ((item: T, world: World) => string | undefined);
@@ -130,7 +130,7 @@ export interface KindView<T> {
   readonly area: Area;
   /** The role that may read the kind. Default: any. The terminal UI lists only kinds without one. */
   readonly role?: Role;
-  /** Shown instead of an empty table. */
+  /** Shown instead of an empty table. It names a command only if the dashboard cannot add such an object. */
   readonly empty: string;
   readonly columns: readonly KindColumn<T>[];
   /** The row order of the CLI. Default: that of the API. */

@@ -33,7 +33,7 @@ export const nodeView: KindView<Node> = {
     description: 'nodes with capacity and usage; Enter lists their replicas',
   },
   area: 'Machines',
-  empty: 'no nodes: orion agent start',
+  empty: 'no nodes: `orion agent start` adds one',
   columns: [
     nameColumn,
     {

@@ -16,7 +16,7 @@ export const routeView: KindView<Route> = {
     description: 'hosts and paths, and the services behind them',
   },
   area: 'Network',
-  empty: 'no routes: list them in orion.yaml',
+  empty: 'no routes',
   columns: [
     { ...nameColumn, leaves: 3, ui: false },
     { title: 'HOST', cell: (one) => one.spec.host ?? '*', ui: { max: 40 } },

@@ -43,7 +43,7 @@ export const serviceView: KindView<Service> = {
     description: 'services and their rollouts; Enter unfolds the replicas',
   },
   area: 'Apps',
-  empty: 'no services: orion apply -f orion.yaml',
+  empty: 'no services: “Deploy” starts an app',
   columns: [
     nameColumn,
     { title: 'RUNTIME', cell: (one) => one.spec.runtime, leaves: 5, ui: { from: 120 } },

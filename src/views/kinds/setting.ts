@@ -18,7 +18,7 @@ export const settingView: KindView<Setting> = {
     description: 'settings and the services that use them; y shows a value',
   },
   area: 'Settings',
-  empty: 'no settings: orion setting set NAME',
+  empty: 'no settings',
   columns: [
     nameColumn,
     { ...countColumn('BYTES', (one: Setting) => utf8Bytes(one.spec.data)), leaves: 1 },

@@ -37,10 +37,15 @@ const advice: Readonly<Partial<Record<ErrorCode, Advice>>> = {
 
 const nothingApplied = 'Nothing was applied.';
 
-export function failureText(error: unknown, screen: Screen = 'terminal'): string {
+/** Code that both UIs share has no `screen`, and gets no advice. */
+export function failureText(error: unknown, screen?: Screen): string {
   if (!(error instanceof ProblemError) || !errorCodes.includes(error.code)) return messageOf(error);
   const { code, detail, help } = error;
-  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', advice[code]?.[screen] ?? ''];
+  const parts = [
+    detail,
+    help.startsWith(nothingApplied) ? nothingApplied : '',
+    (screen && advice[code]?.[screen]) ?? '',
+  ];
   const reported = parts.filter((part) => part !== '');
   return reported
     .map((part, i) => (i < reported.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part))

@@ -40,7 +40,7 @@ export interface FeedOptions {
 export class Feed {
   readonly #onInput: (input: Input) => void;
   readonly #openClient: FeedOptions['openClient'];
-  readonly #screen: Screen | undefined;
+  readonly #screen: Screen;
   readonly usage: UsageFeed;
   readonly #statusFeeds: readonly (StatusFeed | RestrictionFeed)[];
   readonly #logs = new Map<number, AbortController>();
@@ -63,7 +63,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#onInput = options.onInput;
     this.#openClient = options.openClient;
-    this.#screen = options.screen;
+    this.#screen = options.screen ?? 'terminal';
     this.#peers = options.peers;
     this.#kinds = options.kinds ?? shownKinds;
     this.#client = this.#openClient(this.#peers);

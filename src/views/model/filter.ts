@@ -45,3 +45,8 @@ function requirementOf(text: string): Requirement[] {
   if (operator === undefined) return [(labels) => (labels[key] !== undefined) !== (not === '!')];
   return [(labels) => (labels[key] === value) === (operator !== '!=')];
 }
+
+export function setFilter(list: { filter: Filter | undefined; top: number }, source: string): void {
+  list.filter = parseFilter(source);
+  list.top = 0;
+}

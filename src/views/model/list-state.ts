@@ -1,6 +1,6 @@
 // The selection, scroll position, order, filter and marks of a list or text. Each place keeps one, so that going back restores it.
 
-import { type Filter, parseFilter } from './filter.ts';
+import type { Filter } from './filter.ts';
 import type { Sort } from './memory.ts';
 
 export interface ListState {
@@ -32,11 +32,6 @@ export function newListState(sort?: Sort): ListState {
     toggled: new Set(),
     widths: new Map(),
   };
-}
-
-export function setFilter(state: ListState, source: string): void {
-  state.filter = parseFilter(source);
-  state.top = 0;
 }
 
 /** `top` such that `index` is among `height` rows, moved no further than needed. */

@@ -10,7 +10,8 @@ import type { View, ViewContext } from '../model/view.ts';
 import { itemsOf, type World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 
-export function listView(kind: KindName): View {
+/** `empty` replaces the descriptor's text for an empty list. */
+export function listView(kind: KindName, empty = kindView(kind).empty): View {
   const view = kindView(kind);
   return {
     ...view.page,
@@ -27,7 +28,7 @@ export function listView(kind: KindName): View {
         }),
         (one) => view.children?.(one, context),
       );
-      return { kind: 'table', columns, rows, empty: view.empty };
+      return { kind: 'table', columns, rows, empty };
     },
   };
 }

@@ -130,7 +130,7 @@ journey(
         await expectAnswer(holder, 'yes', /every service would keep running/, 0);
         await expectAnswer(node, 'no', /wiki-db .*down; volume\/wiki-db .*manual failover/, 1);
         await lossOf(page, node).locator('summary').click();
-        await see(lossOf(page, node), 'orion volume failover wiki db');
+        await see(lossOf(page, node), '“Fail over” on the page of volume wiki db');
       });
       expect(clicks).toBe(1);
       expect(await screenDefects(page, 'overview')).toEqual([]);

@@ -207,11 +207,7 @@ describe.skipIf(!hasChromium)('why does it fail?', () => {
     await rig.orion.apply('dump', [], { jobs: [{ name: 'dump', path: '/', command }] });
     await rig.orion.cli('run', 'dump');
     expect(
-      await explained(
-        'job/dump',
-        'failed',
-        /dump-1 failed.*code 3.*the disk is full.*Next: .*orion run dump/,
-      ),
+      await explained('job/dump', 'failed', /dump-1 failed.*code 3.*the disk is full.*Next: .*dump.*new run/),
     ).toContain('orion logs run/dump-1');
   });
 

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { client } from '../../session/session.ts';
+import { downloadText } from '../../ui/download.ts';
 import { Form } from '../../ui/form.tsx';
 import { openDialog } from '../../ui/modal.tsx';
 import { Close, Warnings } from '../../ui/notices.tsx';
@@ -9,10 +10,8 @@ import { Close, Warnings } from '../../ui/notices.tsx';
 async function download(): Promise<void> {
   const { text, warnings } = await client.recoverySheet();
   if (text === undefined)
-    throw new Error('This peer has an older release: run `orion cluster recovery-sheet`.');
-  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
-  Object.assign(document.createElement('a'), { href, download: 'sheet.txt' }).click();
-  URL.revokeObjectURL(href);
+    throw new Error('This peer has an older release: upgrade it, or use the dashboard of another peer.');
+  downloadText('sheet.txt', text);
   openDialog('Print sheet.txt', () => (
     <div class="stack">
       <p>
