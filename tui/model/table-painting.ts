@@ -1,5 +1,6 @@
 // Paints a table: column widths, heading and visible rows. Returns the layout, so that a click can find its row or column.
 
+import { arrange, selectedIndex, type Shown } from '../../src/views/model/arrange.ts';
 import { type Canvas, type Area } from '../../src/views/model/canvas.ts';
 import {
   cut,
@@ -14,7 +15,7 @@ import {
 } from '../../src/views/model/cells.ts';
 import type { Glyphs } from '../../src/views/model/glyphs.ts';
 import { type ListState, scrolled } from '../../src/views/model/list-state.ts';
-import { arrange, type Row, selectedIndex, type Shown, type TableBody } from '../../src/views/model/table.ts';
+import type { Row, TableBody } from '../../src/views/model/table.ts';
 
 /** Cells between two columns. */
 const gap = 2;

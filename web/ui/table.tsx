@@ -2,9 +2,10 @@
 
 import '../styles/table.css';
 import type { ComponentChildren, VNode } from 'preact';
+import { arrange } from '../../src/views/model/arrange.ts';
 import { parseFilter } from '../../src/views/model/filter.ts';
 import { newListState } from '../../src/views/model/list-state.ts';
-import { arrange, type Row, textOf } from '../../src/views/model/table.ts';
+import { type Row, textOf } from '../../src/views/model/table.ts';
 import type { Body, View } from '../../src/views/model/view.ts';
 import { grouped } from '../../src/views/model/wording.ts';
 import { store } from '../live/store.ts';

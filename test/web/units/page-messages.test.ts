@@ -5,6 +5,7 @@ import { basename } from 'node:path';
 import { expect, test } from 'vitest';
 import { problemsIn } from '../../../src/views/explain/problems.ts';
 import { kindNames, kindView } from '../../../src/views/kinds/list.ts';
+import { World } from '../../../src/views/model/world.ts';
 import { messageParts } from '../../../src/views/page-text.ts';
 import { VolumeNames, volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 import { Driver } from '../../tui/driver.ts';
@@ -46,10 +47,9 @@ test.each(recordings.map((file) => basename(file, '.json')))(
   'the messages of the cluster %s need no terminal',
   (name) => {
     const { stats, objects, apps, losses } = readRecording(name);
-    const driver = new Driver({ width: 240, height: 60 });
-    driver.take({ kind: 'reset', items: objects, resourceVersion: '1' });
-    driver.take({ kind: 'stats', stats: { ...stats, ageMs: 0 } });
-    const { world } = driver.model;
+    const world = new World();
+    world.reset(objects, 1);
+    world.measure({ ...stats, ageMs: 0 });
     const problems = problemsIn({ world, wallMs: stats.at, isInsecure: false }).flatMap((one) => [
       one.summary,
       one.detail,
