@@ -75,7 +75,9 @@ export async function carryOut(outcome: Outcome, target: Target): Promise<void> 
       return;
     }
     case 'ask': {
-      const { title, lines, writes, options } = outcome.question;
+      const { title, lines, writes, options, next } = outcome.question;
+      if (next !== undefined)
+        return carryOut(await next(clientFor(target), new AbortController().signal), target);
       const detail = lines.map(({ text }) => text).join('\n');
       if (options !== undefined) {
         const labels = options.map(({ label }) => label);
@@ -84,9 +86,10 @@ export async function carryOut(outcome: Outcome, target: Target): Promise<void> 
           { modal: true, detail },
           ...labels,
         );
-        const next = options.find(({ label }) => label === chosen)?.outcome();
-        return next && carryOut(next, target);
+        const picked = options.find(({ label }) => label === chosen)?.outcome();
+        return picked && carryOut(picked, target);
       }
+      if (writes.length === 0) throw new OrionError('USAGE', detail);
       if (await confirm(`${title} on ${target.name}?`, detail, title)) await send(writes, target);
       return;
     }

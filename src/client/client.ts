@@ -486,7 +486,7 @@ export class OrionClient {
     await this.#connection.text({ method: 'DELETE', path: '/api/rebalance', ...keyOf(options) });
   }
 
-  /** What would leave these nodes, what would stay, and whether the quorum needs them. */
+  /** Lists the replicas and data that would leave these nodes or stay, and says whether the quorum needs the nodes. */
   async planDrain(nodes: readonly string[]): Promise<readonly NodeDrain[]> {
     return (await this.#plan<{ items: readonly NodeDrain[] }>('drain', { nodes })).items;
   }

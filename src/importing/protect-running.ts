@@ -95,7 +95,7 @@ export const protectionTexts = {
 } as const;
 
 /**
- * What the user agrees to, with the leader's verdict on the app after all rows of the plan are converted. The write is one request,
+ * The confirmation, with the leader's verdict on the app after all rows of the plan are converted. The write is one request,
  * which the cluster completes without the UI. There is none if it would change nothing.
  */
 export async function foreseeProtection(

@@ -153,7 +153,7 @@ describe.skipIf(!canDraw)('the screen', () => {
         await screen.shows(/echo +1\/1 +█+ +ready +3/);
         expect((await service('echo')).spec.args).toEqual(['again']);
         screen.keys('U');
-        await screen.shows('service/echo: from revision 3 back to the previous revision');
+        await screen.shows('service/echo: from revision 3 back to revision 2');
         screen.keys('y');
         await screen.shows(/echo +1\/1 +█+ +ready +4/);
         expect((await service('echo')).spec.args).toEqual([]);

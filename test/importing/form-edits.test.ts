@@ -51,7 +51,7 @@ class PastedApp {
     return { services: [...state.services.values()], routes, jobs };
   }
 
-  /** What the tab shows. */
+  /** The form that the tab shows. */
   shown(): Promise<AppForm> {
     const kept = formOfSetting('shop', this.lab.state.settings.get('pasted-compose-shop')?.spec.data ?? '');
     return runningForm(kept!, this.parts, this.#cluster);

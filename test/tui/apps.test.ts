@@ -185,6 +185,12 @@ describe('an update', () => {
 });
 
 describe('replacing data', () => {
+  function leaderOf({ objects }: Driver): object {
+    const items = objects.filter(({ kind }) => kind === 'Service');
+    const get = async (_: string, name: string) => items.find(({ metadata }) => metadata.name === name);
+    return { ...demoLeader, get, listAll: async () => ({ items }) };
+  }
+
   test('by an undo needs a choice, and then a confirmation that says what is lost', async () => {
     const driver = await onApp('photos');
     driver.press('U');
@@ -197,9 +203,21 @@ describe('replacing data', () => {
   test('is also offered by the undo of a service, which keeps its data only by choice', async () => {
     const driver = await openHomelab({ width: 120 });
     driver.type(':undo photos-web');
+    await driver.answer(leaderOf(driver));
     expect(requestsOf(driver.press('y', 'enter'))).toEqual([]);
     expect(driver.text()).toContain('The version and its data');
-    expect(requestsOf(driver.press('2', 'y'))).toEqual([['undo', 'photos-web', { keepData: true }]]);
+    expect(requestsOf(driver.press('2', 'y'))).toEqual([
+      ['undo', 'photos-web', { revision: 1, keepData: true }],
+    ]);
+  });
+
+  test('is not offered by the undo of a service if the leader cannot restore it', async () => {
+    const driver = await openHomelab({ width: 120 });
+    driver.type(':undo photos-web');
+    const planUndo = (): Promise<never> => Promise.reject(new Error('The data of that time is gone.'));
+    await driver.answer({ ...leaderOf(driver), appUpdates: () => ({ planUndo }) });
+    expect(driver.text()).toContain('The data of that time is gone.');
+    expect(requestsOf(driver.press('y'))).toEqual([['undo', 'photos-web', { revision: 1, keepData: true }]]);
   });
 
   test('is left out by an undo of only the version, to the revision that is selected in the history', async () => {

@@ -154,11 +154,21 @@ describe('writes', () => {
     expect(requestsOf(driver.press('y'))).toEqual([['delete', 'nodes', 'pi-5']]);
   });
 
-  test('undo goes to the selected revision, and not to the current one', () => {
+  test('undo sends nothing for a service that has only been restarted', async () => {
+    const driver = Driver.live();
+    driver.press('1', 'U');
+    const items = [{ revision: 7, repeats: 6 }, { revision: 6 }];
+    await driver.answer({ revisions: async () => ({ items }) });
+    expect(driver.text()).toContain('api runs the oldest version');
+    expect(requestsOf(driver.press('y'))).toEqual([]);
+  });
+
+  test('undo goes to the selected revision, and not to the current one', async () => {
     const driver = Driver.live();
     driver.press('1', 'v', 'U');
     expect(driver.row('current one')).toContain('revision 7');
     driver.press('down', 'U');
+    await driver.answer({ revisions: async () => ({ items: [{ revision: 7 }, { revision: 6 }] }) });
     expect(requestsOf(driver.press('y'))).toEqual([['undo', 'api', { revision: 6 }]]);
   });
 

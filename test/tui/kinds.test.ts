@@ -7,7 +7,8 @@ import { kindNames, kindView, shownKinds } from '../../src/views/kinds/list.ts';
 import { commonActions } from '../../src/views/model/actions.ts';
 import { ask, line, write } from '../../src/views/model/questions.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
-import { demoJobs, run } from './demo-jobs.ts';
+import { emptyTexts } from '../../tui/model/views/empty-texts.ts';
+import { emptyTexts } from '../../tui/model/views/empty-texts.ts';
 import { Driver, requestsOf } from './driver.ts';
 
 function screenAfter(command: string, options: Partial<ModelOptions> = {}): Driver {
@@ -23,7 +24,7 @@ test.each(shownKinds)('the list of %s opens by its name', (kind) => {
   const driver = new Driver({ width: 110 });
   driver.type(`:${page.id}`);
   expect(driver.text()).toContain(`${page.title} [0]`);
-  expect(driver.text()).toContain(kind === 'Cluster' ? 'loading' : empty); // the overview is polled
+  expect(driver.text()).toContain(kind === 'Cluster' ? 'loading' : (emptyTexts[kind] ?? empty)); // the overview is polled
 });
 
 test.each(kindNames)('no action of %s takes a key that is in use', (kind) => {

@@ -1,4 +1,4 @@
-// What both UIs say before they protect an app, and what they then send.
+// The confirmation of both UIs before they protect an app, and their request after it.
 
 import { expect, test } from 'vitest';
 import type { OrionClient } from '../../src/client/client.ts';

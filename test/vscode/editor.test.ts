@@ -168,7 +168,7 @@ journey(
       await home.cli('env', 'set', 'storefront', 'SALE=yes', '--wait');
       await code.command('orion: Undo Rollout');
       await code.pick('storefront');
-      await code.confirm('from revision 2 back to the previous revision', 'Undo');
+      await code.confirm('from revision 2 back to revision 1', 'Undo');
       await see(page.locator('.notifications-toasts'), 'undo service/storefront on home: revision 3');
       expect((await home.client.get('services', 'storefront')).spec.env).toEqual({});
     });

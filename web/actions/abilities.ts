@@ -1,4 +1,4 @@
-// What the user's role allows on particular objects. It only hides actions: the peers enforce roles.
+// Checks the user's role against particular objects. It only hides actions: the peers enforce roles.
 
 import type { Ability } from '../../src/protocol/api/restrictions.ts';
 import { raisedRole } from '../../src/views/model/needed-role.ts';
@@ -9,3 +9,6 @@ import { may } from '../session/session.ts';
 /** Whether the user may do that to all of `refs`. Some objects need a higher role than others of their kind. */
 export const mayDo = (refs: Ref | readonly Ref[], ability: Ability): boolean =>
   may(raisedRole(store.world, [refs].flat(), ability) ?? (ability === 'logs' ? 'readonly' : 'developer'));
+
+/** An app needs the highest role of its services and jobs. */
+export const mayChangeApp = (name: string): boolean => mayDo({ kind: 'App', name }, 'change');

@@ -1,7 +1,6 @@
 // The form that creates or replaces a setting, a secret or a certificate. A write fails if another user changed the object meanwhile.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
 import type { PutOptions } from '../../src/client/options.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { withLineEndsOf } from '../../src/lib/line-ends.ts';
@@ -50,7 +49,6 @@ const writes: Readonly<
 };
 
 export function ValueForm({ noun, before }: Value): VNode {
-  useLayoutEffect(() => document.querySelector<HTMLElement>('dialog :is(input, textarea)')?.focus(), []);
   const submit = async (field: Field): Promise<void> => {
     const name = before?.metadata.name ?? field('name');
     const condition =

@@ -4,14 +4,14 @@ import type { VNode } from 'preact';
 import { routesOf } from '../../src/views/apps/routes.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { printable } from '../../src/views/text.ts';
+import { mayChangeApp } from '../actions/abilities.ts';
 import { addRoute } from '../actions/forms.tsx';
-import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Link } from '../ui/text.tsx';
 
 export function Routes({ subject }: { readonly subject: AppSubject }): VNode | null {
   const { routes, isRoutable } = routesOf(subject);
-  const mayAdd = may('developer') && isRoutable;
+  const mayAdd = mayChangeApp(subject.app.name) && isRoutable;
   if (routes.length === 0 && !mayAdd) return null;
   const button = (
     <button class="quiet" onClick={() => addRoute(subject.app.name)}>

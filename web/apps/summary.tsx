@@ -11,7 +11,7 @@ import {
 import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
-import { mayDo } from '../actions/abilities.ts';
+import { mayChangeApp, mayDo } from '../actions/abilities.ts';
 import { addJob, editProgram } from '../actions/forms.tsx';
 import { VolumeList } from '../data/volumes.tsx';
 import { useCurrentUsage } from '../live/responses.ts';
@@ -59,7 +59,7 @@ export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
               </li>
             ))}
           </ul>
-          {mayDo({ kind: 'App', name: app.name }, 'change') && (
+          {mayChangeApp(app.name) && (
             <div class="row">
               <button onClick={() => addJob(app.name)}>Add a job</button>
             </div>

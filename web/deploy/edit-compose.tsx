@@ -20,7 +20,7 @@ import { Progress } from './progress.tsx';
 
 interface Running {
   readonly form: AppForm;
-  /** What the form cannot show. */
+  /** The changes of the app that the form cannot show. */
   readonly differences: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 // Edits the image, replicas, schedule and variables of a service or job. All its other fields stay as they are.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { fieldError, type Variable } from '../../src/importing/form/fields.ts';
 import { schedulesIn } from '../../src/importing/form/job.ts';
 import { splitVariables, variablesOf } from '../../src/importing/form/variables.ts';
@@ -36,8 +36,6 @@ const editsOf = ({ kind, spec }: Service | Job): Edits => ({
 export function ProgramForm({ opened }: { readonly opened: Service | Job }): VNode {
   const isSecure = useSession().isLocked;
   const [edits, setEdits] = useState(() => editsOf(opened));
-  // The dialog may have opened before this code was loaded.
-  useLayoutEffect(() => document.querySelector<HTMLElement>('dialog input')?.focus(), []);
   const text = (
     field: Exclude<keyof Edits, 'variables'>,
     props: Omit<TextProps, 'value' | 'onText'>,

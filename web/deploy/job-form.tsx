@@ -1,7 +1,7 @@
 // The form that adds a scheduled job, to an app or as an app of its own.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { argumentsOf, parseLine } from '../../src/importing/command-line.ts';
 import { fieldError, type Variable } from '../../src/importing/form/fields.ts';
 import { canBeCopied, jobManifest } from '../../src/importing/form/job.ts';
@@ -10,8 +10,7 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import { appNamed, appNameOf } from '../../src/model/apps.ts';
 import { namePattern, nameRule } from '../../src/model/names.ts';
 import type { Service } from '../../src/model/objects.ts';
-import { refOf } from '../../src/views/model/refs.ts';
-import { mayDo } from '../actions/abilities.ts';
+import { mayChangeApp } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { client, useSession } from '../session/session.ts';
 import { Form } from '../ui/form.tsx';
@@ -33,7 +32,7 @@ const basedOn = (service: Service | undefined): Pick<Fields, 'service' | 'variab
 export function JobForm({ app }: { readonly app: string | undefined }): VNode {
   const isSecure = useSession().isLocked;
   const services = [...store.world.services.values()]
-    .filter((one) => mayDo(refOf(one), 'change'))
+    .filter((one) => mayChangeApp(appNameOf(one)))
     .filter((one) => canBeCopied(one) && (app ?? appNameOf(one)) === appNameOf(one));
   const [form, setForm] = useState<Fields>(() => ({
     name: '',
@@ -43,7 +42,6 @@ export function JobForm({ app }: { readonly app: string | undefined }): VNode {
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
     ...basedOn(app === undefined ? undefined : services[0]),
   }));
-  useLayoutEffect(() => document.querySelector<HTMLElement>('dialog input')?.focus(), []);
   const edit = (change: Partial<Fields>): void => setForm({ ...form, ...change });
   const text = (
     field: Exclude<keyof Fields, 'service' | 'variables'>,

@@ -29,7 +29,7 @@ export interface Proposals {
 
 export interface Review extends Proposals {
   readonly response: ApplyResponse;
-  /** What the app would lose. It needs the user's consent. */
+  /** The parts and changes that the app would lose. They need the user's consent. */
   readonly losses: readonly string[];
 }
 
@@ -64,7 +64,7 @@ export function send(
   return client.deploy({ manifests: text, values: [...values], isNew }, { dryRun, prune: !isNew });
 }
 
-/** What deploying `form` again would change. Undefined if the cluster would refuse that. */
+/** The plan for deploying `form` again. Undefined if the cluster would refuse that. */
 export function driftOf(form: AppForm): Promise<ApplyResponse | undefined> {
   const edit = { form, deployed: form };
   return propose(edit)

@@ -1,7 +1,7 @@
 // The form that adds or edits a route. A write fails if another user changed the route meanwhile.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import {
   formOfRoute,
   routablePortsOf,
@@ -12,6 +12,7 @@ import {
 import { isOrionError } from '../../src/lib/errors.ts';
 import { appNameOf } from '../../src/model/apps.ts';
 import type { Route, Service } from '../../src/model/objects.ts';
+import { mayChangeApp } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { client, useSession } from '../session/session.ts';
 import { Form } from '../ui/form.tsx';
@@ -28,21 +29,20 @@ export interface RouteProps {
 
 export function RouteForm({ opened, app }: RouteProps): VNode {
   const isSecure = useSession().isLocked;
-  const services = [...store.world.services.values()].filter(
-    (one) => routablePortsOf(one).length > 0 && (app ?? appNameOf(one)) === appNameOf(one),
-  );
+  const services = [...store.world.services.values()]
+    .filter((one) => mayChangeApp(appNameOf(one)))
+    .filter((one) => routablePortsOf(one).length > 0 && (app ?? appNameOf(one)) === appNameOf(one));
   const [first] = services;
   const [form, setForm] = useState<Fields>(() =>
     formOfRoute(opened?.spec ?? { path: '/', tls: isSecure ? 'auto' : 'off', ...(first && targetIn(first)) }),
   );
-  useLayoutEffect(() => document.querySelector<HTMLElement>('dialog input')?.focus(), []);
   const edit = (change: Partial<Fields>): void => setForm({ ...form, ...change });
   const service = store.world.services.get(form.service ?? '');
   const base = opened ?? service;
   if (base === undefined)
     return (
       <>
-        <p>A route leads to the port of a service, and no service {app && `of ${app} `}has one.</p>
+        <p>A route leads to the port of a service, and no service that you may change has one.</p>
         <Close />
       </>
     );

@@ -35,6 +35,8 @@ export function Form({ verb, submit, progress = 'Working…', isSaved, children 
   const form = useRef<HTMLFormElement>(null);
   const button = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => (isBusy ? holdDialog() : undefined), [isBusy]);
+  // The dialog may have opened before the code of its form was loaded.
+  useLayoutEffect(() => form.current?.querySelector<HTMLElement>(':read-write')?.focus(), []);
   const send = async (data: FormData): Promise<void> => {
     if (isBusy) return;
     button.current?.focus(); // A disabled field would lose the focus to the page.

@@ -5,7 +5,7 @@ import { anonymousActor } from '../../src/model/actors.ts';
 import { isRaw } from '../../src/model/documents/raw.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { shortCommit } from '../../src/views/commit-text.ts';
-import { undo } from '../../src/views/kinds/service-actions.ts';
+import { undo } from '../../src/views/kinds/service-undo.ts';
 import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';

@@ -1,4 +1,4 @@
-// What needs attention: one sentence and a button for each problem, with the effects of its cause folded away.
+// The list of problems: one sentence and a button for each, with the effects of its cause folded away.
 
 import type { VNode } from 'preact';
 import { failoverOffer, fatesOf, fateText } from '../../src/views/explain/fates.ts';

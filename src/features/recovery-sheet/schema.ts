@@ -1,4 +1,4 @@
-// What the cluster contributes to its recovery sheet (src/platform/recovery-sheet/), and the command that records a print.
+// The cluster's part of its recovery sheet (src/platform/recovery-sheet/), and the command that records a print.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';

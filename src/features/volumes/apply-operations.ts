@@ -329,7 +329,7 @@ function commit(
   return obstacle === undefined ? complete(overlay, running, command) : abort(overlay, running, obstacle);
 }
 
-/** What the agents have reported of the last step. */
+/** The agents' reports of the last step. */
 type Reported = Pick<CommandOf<'volume.commit'>, 'generations' | 'readAt' | 'marks'>;
 
 function complete(overlay: Overlay, running: ActiveOperation, reported: Reported): ApplyResult {

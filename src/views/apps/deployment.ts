@@ -1,4 +1,4 @@
-// What has become of an app since a deployment. The state of the app decides, as on the overview.
+// The outcome of a deployment. The state of the app decides, as on the overview.
 
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';

@@ -35,6 +35,8 @@ export async function planUndo(
   wanted?: number,
 ): Promise<UndoPlan> {
   const { name } = app;
+  const obstacle = wanted === undefined ? await readUndoObstacle(client, app) : undefined;
+  if (obstacle !== undefined) return { summary: obstacle, warnings: [], ways: [] };
   const response = await fetched(client.appUpdates(name).planUndo(wanted));
   const hasData = app.services.some((one) => writtenDataOf(one).length > 0) || volumes.length > 0;
   const versionOnly = (revision: number | undefined): UndoWay => ({
@@ -47,8 +49,6 @@ export async function planUndo(
     ),
   });
   if ('error' in response) {
-    const obstacle = wanted === undefined ? await readUndoObstacle(client, app) : undefined;
-    if (obstacle !== undefined) return { summary: obstacle, warnings: [], ways: [] };
     if (!hasData) throw new Error(response.error);
     return { summary: undefined, warnings: [response.error], ways: [versionOnly(wanted)] };
   }

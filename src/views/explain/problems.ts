@@ -1,4 +1,4 @@
-// What needs a user: the causes among the objects, what the peers report, and data that could not be recovered, each with its commands.
+// The problems of a cluster: the causes among the objects, the peers' alarms, and data that could not be recovered, each with its commands.
 // `orion status` and both UIs show this list, and add nothing to it (test/web/recorded/agreement.test.ts).
 
 import { groupBy } from '../../lib/group-by.ts';

@@ -1,19 +1,14 @@
 // The actions on services. Those that stop replicas ask for confirmation.
 
-import type { OrionClient } from '../../client/client.ts';
-import { appNameOf } from '../../model/apps.ts';
 import type { RolloutAction } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { conditionOf, progressingType } from '../../model/services/progress.ts';
-import { writtenDataOf } from '../../model/services/written-data.ts';
-import { leftOutNames } from '../apps/left-out.ts';
-import { appGoalOf, keptDataText } from '../apps/undo-goal.ts';
-import type { Write } from '../model/messages.ts';
 import { go, openLogs, type Outcome, say } from '../model/outcome.ts';
-import { ask, choose, deleteAction, line, send, write } from '../model/questions.ts';
+import { ask, deleteAction, line, send, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import type { KindAction, Names } from './kind-view.ts';
+import { undo } from './service-undo.ts';
 
 /** Returns to `revision`, by default to the previous one. */
 export const undoAction = (revision?: number): KindAction<Service> => ({
@@ -198,54 +193,6 @@ export function stop(world: World, names: readonly string[]): Outcome {
 
 export const start = (names: readonly string[]): Outcome =>
   send(names.map((name) => write(`start service/${name}`, (client) => client.start(name))));
-
-export function undo(world: World, name: string, revision: number | undefined): Outcome {
-  const service = world.services.get(name);
-  const current = service?.status.revision;
-  if (revision !== undefined && revision === current) return say(`revision ${revision} is the current one`);
-  const target = revision === undefined ? 'the previous revision' : `revision ${revision}`;
-  const lines = [
-    line(`service/${name}: from revision ${current ?? '?'} back to ${target}`),
-    line('This creates a new revision with that spec and keeps the replica count.', 'dim'),
-  ];
-  const undoing = (keepData?: true): Write =>
-    write(`undo service/${name}`, (client) => client.undo(name, { revision, keepData }), revisionText);
-  const app = service && appNameOf(service);
-  const members = [...world.services.values()].filter((one) => appNameOf(one) === app);
-  const data = members.flatMap((one) => writtenDataOf(one));
-  if (data.length === 0) return ask('Undo', lines, [undoing()]);
-  const versionOnly = ask('Undo', [...lines, line(keptDataText, 'warn')], [undoing(true)]);
-  if (data.every(({ kind }) => kind !== 'volume')) return versionOnly;
-  const effect = `app/${app} stops, and all its services and volumes return to that time. The replaced data stays in the timeline.`;
-  const withData = ask(
-    'Undo',
-    [
-      ...lines.slice(0, 1),
-      line(effect, 'warn'),
-      ...leftOutNames(members).map((text) => line(`It does not restore ${text}.`, 'warn')),
-    ],
-    [
-      write(
-        `undo app/${app} with its data`,
-        (client) => undoWithData(client, name, revision),
-        () => 'started',
-      ),
-    ],
-  );
-  return choose('Undo', lines.slice(0, 1), [
-    { label: 'The version and its data', outcome: () => withData },
-    { label: 'Only the version', outcome: () => versionOnly },
-  ]);
-}
-
-async function undoWithData(
-  client: OrionClient,
-  service: string,
-  wanted: number | undefined,
-): Promise<string> {
-  const { app, revision } = await appGoalOf(client, service, wanted);
-  return client.appUpdates(app).undo({ revision });
-}
 
 export function rollout(world: World, names: readonly string[], action: RolloutAction): Outcome {
   const writes = names.map((name) =>

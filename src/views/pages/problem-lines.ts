@@ -27,7 +27,7 @@ function reasonOf({ summary, detail, cause }: ShownProblem, world: World): strin
   return isLost || why === '' || why.startsWith(summary) ? '' : `: ${why}`;
 }
 
-/** What becomes of the apps of a machine that is down. Empty for other problems. */
+/** The fates of the apps of a machine that is down. Empty for other problems. */
 export const fateLines = ({ cause }: ShownProblem, world: World): readonly Line[] =>
   (cause === undefined ? [] : fatesOf(cause, world))
     .filter(({ kind }) => kind !== 'running')

@@ -1,4 +1,4 @@
-// What the API of a real cluster has said at one moment. record.ts makes the files.
+// The responses of a real cluster's API at one moment. record.ts makes the files.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,12 @@
 // Each role uses all that the dashboard offers to it, and no peer refuses it. Also what all dialogs have in common.
 
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import type { Locator, Page, Request } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Role } from '../../../src/model/security/roles.ts';
+import { selfSigned } from '../../proxy/http/self-signed.ts';
 import { notesService } from '../../volumes/rig.ts';
 import { button, hasChromium, openTab, screenDefects, see, visit } from '../browser.ts';
 import { logIn } from '../shop.ts';
@@ -13,26 +17,39 @@ const removing = /^(Delete|Remove|Revoke|Stop|Drain)\b/;
 /** The cluster has any number of these. */
 const generated = /^\/(events|replicas|alerts|silences|runs|backups|tokens)\/[^/]+/;
 
+/** Marks a response that the test has sent in place of the cluster. */
+const mockHeader = 'x-mock';
+
+/** Valid input for the required fields of all forms, by their names. */
+type Samples = Readonly<Record<string, string>>;
+
+let formsFilled = 0;
+
 class Visitor {
   readonly refusals: string[] = [];
   /** `PATH LABEL` */
   readonly clicked: string[] = [];
   readonly paths = new Set(['/']);
   readonly #page: Page;
+  readonly #samples: Samples;
   readonly #writes = new Set<Request>();
 
-  constructor(page: Page) {
+  constructor(page: Page, samples: Samples) {
     this.#page = page;
+    this.#samples = samples;
     page.on('request', (request) => request.method() !== 'GET' && this.#writes.add(request));
     page.on('requestfailed', (request) => this.#writes.delete(request));
     page.on('response', (response) => {
       this.#writes.delete(response.request());
-      if (response.status() === 403) this.refusals.push(`${this.clicked.at(-1)}: ${response.url()}`);
+      const status = response.status();
+      if (status >= 400 && status < 500 && !(mockHeader in response.headers()))
+        this.refusals.push(`${this.clicked.at(-1)}: ${status} from ${response.url()}`);
     });
   }
 
   async useEverything(): Promise<void> {
     const last: (readonly [path: string, label: string])[] = [];
+    const seen = new Set<string>();
     for (const path of this.paths) {
       await visit(this.#page, path);
       await this.#settle();
@@ -40,9 +57,14 @@ class Visitor {
       const labels = await this.#page
         .locator('main button:visible:not(th *, [aria-pressed], [aria-label])')
         .allInnerTexts();
-      for (const label of new Set(labels.filter(Boolean)))
+      for (const label of labels.filter(Boolean)) {
+        // All tabs of an object have the buttons of its heading.
+        const key = [...path.split('/', 3), label].join(' ');
+        if (seen.has(key)) continue;
+        seen.add(key);
         if (removing.test(label)) last.push([path, label]);
         else await this.#click(path, label);
+      }
     }
     // An app goes after its parts.
     for (const [path, label] of last.toReversed()) await this.#click(path, label);
@@ -67,13 +89,25 @@ class Visitor {
     const dialog = page.locator('dialog[open]');
     for (let step = 0; step < 3; step++) {
       await this.#settle();
-      await page.evaluate(`for (const one of document.querySelectorAll('dialog [required]'))
-        one.matches('[type=radio], [type=checkbox]') ? (one.checked = true) : (one.value ||= 'sample')`);
+      await this.#fill();
       const confirmation = dialog.locator('.primary, .danger').or(dialog.locator('p.row button'));
       if (!(await press(confirmation))) break;
     }
     await this.#settle();
     await page.keyboard.press('Escape');
+  }
+
+  /** One field at a time, since a form renders each input before it takes the next. */
+  async #fill(): Promise<void> {
+    const name = `sample-${++formsFilled}`;
+    const samples = JSON.stringify({ ...this.#samples, name, host: `${name}.localhost` });
+    await this.#page.evaluate(`(async () => {
+      for (const one of document.querySelectorAll('dialog [required]')) {
+        if (one.matches('[type=radio], [type=checkbox]')) one.checked = true;
+        else one.value ||= ${samples}[one.name] ?? 'sample';
+        await one.dispatchEvent(new Event('input', { bubbles: true }));
+      }
+    })()`);
   }
 
   /** Until the page has reacted, and its writes have their responses. */
@@ -97,6 +131,11 @@ const press = (buttons: Locator): Promise<boolean> =>
 describe.skipIf(!hasChromium)('on a secure cluster', () => {
   let rig: TaskRig;
   let api: string;
+  let samples: Samples;
+  /** Receives the test message of a channel, and is a registry without images. */
+  const receiver = createServer(({ method }, response) =>
+    response.writeHead(method === 'POST' ? 200 : 404).end(),
+  );
 
   /** `vault` is privileged, because it has the password of a backup target. */
   async function deployScene(): Promise<void> {
@@ -146,26 +185,42 @@ describe.skipIf(!hasChromium)('on a secure cluster', () => {
     rig = await startRig();
     api = (await rig.orion.cluster.leader()).api;
     await rig.page.close();
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    const own = `127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+    const { chain, privateKey: key } = selfSigned('sample.localhost');
+    const repository = `${rig.orion.cluster.directory}/offsite`;
+    samples = {
+      chain,
+      key,
+      repository,
+      url: `http://${own}/alerts`,
+      image: `${own}/sample:1`,
+      command: 'true',
+    };
   });
   afterEach(() => expect(rig.errors).toEqual([]));
-  afterAll(() => rig?.stop());
+  afterAll(async () => {
+    receiver.close();
+    await rig?.stop();
+  });
 
   test('readonly uses all that it is offered, and gets no logs with secrets', async () => {
     await deployScene();
-    const visitor = new Visitor(await pageOf('readonly'));
+    const visitor = new Visitor(await pageOf('readonly'), samples);
     await visitor.useEverything();
     expect(visitor.refusals).toEqual([]);
     expect(visitor.paths).toContain('/services/notes/history');
     expect(visitor.paths).not.toContain('/services/notes/logs');
+    expect(visitor.paths).not.toContain('/apps/notes/logs');
   }, 600_000);
 
   test('a developer uses all that it is offered, and nothing of a privileged app', async () => {
     await deployScene();
-    const visitor = new Visitor(await pageOf('developer'));
+    const visitor = new Visitor(await pageOf('developer'), samples);
     await visitor.useEverything();
     expect(visitor.refusals).toEqual([]);
     expect(visitor.clicked).toEqual(expect.arrayContaining(['/apps/notes Restart', '/jobs/vault-check Run']));
-    expect(visitor.clicked).not.toContain('/apps/vault Restart');
+    expect(visitor.clicked.filter((one) => /^\/apps\/vault (Restart|Add a)/.test(one))).toEqual([]);
   }, 600_000);
 
   test("an admin's phone uses all that it is offered, and creates no token", async () => {
@@ -178,10 +233,10 @@ describe.skipIf(!hasChromium)('on a secure cluster', () => {
     await page.goto(new URL(desk.url()).origin + path);
     await desk.close();
     await see(page, /^Live$/);
-    const visitor = new Visitor(page);
-    // It must not revoke itself or the token of the tests, nor leave the only node drained.
-    await page.route(/\/api\/(tokens\/|session\/devices\/|nodes\/.*\/(drain|cordon))/, (route) =>
-      route.fulfill({ status: 409 }),
+    const visitor = new Visitor(page, samples);
+    // It must not revoke itself or the token of the tests, leave the only node drained, or give this machine an address.
+    await page.route(/\/api\/(tokens\/|session\/devices\/|addresses\/|nodes\/.*\/(drain|cordon))/, (route) =>
+      route.fulfill({ status: 409, headers: { [mockHeader]: 'yes' } }),
     );
     await visitor.useEverything();
     await page.context().close();

@@ -1,4 +1,4 @@
-// What follows the choice of a backup target.
+// Starts the first backups after the choice of a target.
 
 import { firstBackupsAt } from '../../../src/views/volumes/first-backups.ts';
 import { client } from '../../session/session.ts';
