@@ -7,14 +7,19 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
+import { separator } from '../../agent/volumes/copier/entry.ts';
 import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
-import { temporaryName } from '../../agent/volumes/files/install.ts';
+import { Tree } from '../../agent/volumes/copier/tree.ts';
+import { Work } from '../../agent/volumes/copier/work.ts';
+import { overwrite, temporaryName } from '../../agent/volumes/files/install.ts';
 import { type FileJob, outputOf, type ReadJob } from '../../agent/volumes/files/jobs.ts';
 import { parcelEnd } from '../../agent/volumes/files/parcel.ts';
 import type { Destination } from '../../agent/volumes/files/restore.ts';
 import { expiredEntries } from '../../agent/volumes/history/retention.ts';
 import { keptIn, keptRecordOf } from '../../agent/volumes/layout.ts';
+import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { MiB } from '../../src/lib/limits.ts';
 import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
 import type { PathRestored, Upload, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
@@ -319,4 +324,39 @@ test('an upload reaches a container that has mounted the file by itself', async 
     'new',
     'a long old text\n',
   ]);
+});
+
+test('a mounted file that is large, or has further names, is not written in place', async () => {
+  const bench = new Bench('echo old > live/a; ln outside/a live/linked');
+  const over = (path: string, text: string): Promise<Buffer> =>
+    bench.upload(path, text, { replaces: 'any', mounted: [path] });
+  await expect(over('a', 'x'.repeat(8 * MiB + 1))).rejects.toThrow('stop its service first');
+  await expect(over('linked', 'new')).rejects.toThrow('stop its service first');
+  expect(bench.sh('cat live/a outside/a')).toBe('old\noutside\n');
+});
+
+/** Writes `new` over `live/a`, and aborts the work right after it has begun. */
+async function overwriteAborted({ root }: Bench): Promise<void> {
+  const [content, stop] = [join(root, 'new'), new AbortController()];
+  await Tree.with(join(root, 'live'), async (tree) => {
+    const former = present(tree.entryAt(`${separator}a`), 'the test has made it');
+    const entry = { ...former, size: fs.statSync(content).size };
+    const written = overwrite(tree, { entry, former, content }, new Work(root, { signal: stop.signal }));
+    stop.abort();
+    await written;
+  });
+}
+
+test('a mounted file is whole although its sender leaves while it is written', async () => {
+  const bench = new Bench('echo old > live/a; head -c 3M /dev/urandom | tee new > expected');
+  await overwriteAborted(bench).catch(messageOf);
+  expect(bench.sh('cksum < live/a')).toBe(bench.sh('cksum < expected'));
+});
+
+test.skipIf(!canMountTmpfs)('a mounted file keeps its content if the disk is full', async () => {
+  const bench = new Bench('head -c 3M /dev/urandom > new');
+  onTestFinished(mountTmpfs(join(bench.root, 'live'), 1));
+  bench.sh('echo old > live/a');
+  await expect(overwriteAborted(bench)).rejects.toThrow('ENOSPC');
+  expect(bench.sh('cat live/a')).toBe('old\n');
 });

@@ -7,6 +7,7 @@
 
 import * as fs from 'node:fs';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { MiB } from '../../../src/lib/limits.ts';
 import { isRoot, mtimeInSeconds } from '../copier/applier.ts';
 import { writeAttributes } from '../copier/attributes.ts';
 import { type Entry, hasSameStamp, parentOf, separator } from '../copier/entry.ts';
@@ -16,9 +17,12 @@ import type { Work } from '../copier/work.ts';
 import { isHole } from './parcel.ts';
 import { changedMeanwhile, readBlocks } from './sources.ts';
 
-const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_TRUNC, O_WRONLY } = fs.constants;
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 
 export const temporaryName = '.orion-restore-5c1e7a90';
+
+/** So much is written long before an aborted job is killed (helper.ts). */
+const overwrittenBytesMax = 8 * MiB;
 
 export interface Step {
   readonly entry: Entry;
@@ -46,15 +50,31 @@ export async function install(tree: Tree, { entry, former, content }: Step, work
   }
 }
 
-/** Like {@link install}, but keeps the inode, for a file that a container has mounted. A crash can leave a part of it. */
+/** Whether {@link overwrite} can give the file at its path the content of `entry`. Its further names would change, too. */
+export const canOverwrite = (tree: Tree, { path, kind, size }: Entry): boolean =>
+  kind === 'file' && size <= overwrittenBytesMax && fs.lstatSync(tree.at(path)).nlink === 1;
+
+/**
+ * Like {@link install}, but keeps the inode, for a file that a container has mounted. The file is never empty,
+ * and no abort comes between its writes. Only a crash between them can leave a mix of both versions.
+ */
 export async function overwrite(tree: Tree, { entry, former, content }: Step, work: Work): Promise<void> {
+  const data = fs.readFileSync(content);
   work.throwIfEnded();
   const found = former && isUnchanged(tree.entryAt(entry.path), former) && tree.handleOfEntry(former);
   if (typeof found !== 'number') throw changedMeanwhile(entry.path);
-  const handle = fs.openSync(handlePath(found), O_WRONLY | O_TRUNC);
+  const handle = fs.openSync(handlePath(found), O_WRONLY);
   fs.closeSync(found);
   try {
-    await fill(handle, content, entry, work);
+    const { size } = fs.fstatSync(handle);
+    try {
+      writeAll(handle, data.subarray(size), size); // A full disk shows here, before any old byte is gone.
+    } catch (error) {
+      fs.ftruncateSync(handle, size);
+      throw error;
+    }
+    writeAll(handle, data.subarray(0, size), 0);
+    fs.ftruncateSync(handle, data.length);
     await setMetadata(handle, entry, work);
   } finally {
     fs.closeSync(handle);

@@ -24,7 +24,7 @@ import { Work } from '../copier/work.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
 import { partName } from '../paths.ts';
 import { assertNoDatabase } from './databases.ts';
-import { install, overwrite, type Step, temporaryName } from './install.ts';
+import { canOverwrite, install, overwrite, type Step, temporaryName } from './install.ts';
 import { changesOf } from './parcel.ts';
 import { isInSubtreeOrParent, readBlocks, TreeSource } from './sources.ts';
 
@@ -39,7 +39,7 @@ export interface Destination {
   readonly kept: string;
   /** The paths that containers mount by themselves. They would stay on a replaced file. */
   readonly mounted: readonly string[];
-  /** Such a file is written in place. Otherwise it is refused. */
+  /** Such a file is written in place, if that is safe. Otherwise it is refused. */
   readonly overwritesMounted?: true;
   /** For what is replaced. */
   readonly record: KeptRecord;
@@ -149,7 +149,7 @@ export class PathRestore {
         );
       if (former.kind === 'directory') return void this.#parents.push(former);
       if (await this.#isSame(entry, file, former)) return;
-      if (this.#isMounted(entry) && this.#to.overwritesMounted !== true)
+      if (this.#isMounted(entry) && !(this.#to.overwritesMounted && canOverwrite(this.#tree, entry)))
         throw new OrionError(
           'CONFLICT',
           `${quotePath(path)} is mounted as a single file: stop its service first.`,
