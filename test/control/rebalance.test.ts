@@ -139,6 +139,27 @@ test.each<[string, (world: World) => unknown]>([
   expect(queuedMoves(world.lab.state.nodes.values())).toEqual([]);
 });
 
+test.for(['a', 'b'])('a rebalance ends although the node %s is lost during a move', async (node) => {
+  const world = await rebalancing();
+  const { resourceVersion } = world.lab.node('a').metadata;
+  world.run({ kind: 'rebalance.beginMove', fence: world.lab.fence, node: 'a', resourceVersion });
+  world.processesOf(node).clear();
+  world.control.sessionClosed(node);
+  while (world.lab.node(node).status.state !== 'down') await world.settle();
+  expect(await carryOut(world)).toEqual([expect.stringMatching(/^Rebalance/)]);
+  expect(world.replicas('web').filter((one) => !one.endsWith(`@${node}`))).toHaveLength(3);
+});
+
+test('a rebalance moves nothing to a node that is drained meanwhile', async () => {
+  const world = await rebalancing();
+  await carryOut(world, 1);
+  world.run({ kind: 'node.drain', name: 'c' });
+  expect([await carryOut(world), nodesOf(world)]).toEqual([
+    [expect.stringContaining('RebalanceFailed')],
+    ['a', 'a', 'b'],
+  ]);
+});
+
 test('spreadBy counts before nodes, and what may not move stays', async () => {
   const spread = { placement: { labels: {}, strategy: 'spread' as const, spreadBy: 'zone' } };
   const world = await lopsided({ web: { replicas: 4, ...spread }, once: { replicas: 3, restart: 'never' } });

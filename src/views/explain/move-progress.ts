@@ -15,10 +15,8 @@ export function hasMoved(
   assignments: readonly Assignment[],
 ): boolean {
   if (move.app !== undefined) return hasAppMoved(move, services, assignments);
-  assertReplacement(
-    move,
-    assignments.find((one) => isReplacement(move, one)),
-  );
+  const candidates = assignments.filter((one) => isReplacement(move, one));
+  assertReplacement(move, candidates.find(isLive) ?? candidates[0]);
   return assignments.every(({ metadata }) => metadata.name !== move.assignment);
 }
 
@@ -28,10 +26,11 @@ const isReplacement = (
 ): boolean =>
   spec.service === service && spec.index === index && spec.node === to && metadata.name !== assignment;
 
-/** Throws CONFLICT if the replacement has failed or disappeared. */
+/** Throws CONFLICT if the replacement has failed or disappeared. One that is lost leaves the old replica in place (U2 of succession.ts). */
 function assertReplacement({ assignment, to }: PlannedMove, replacement: Assignment | undefined): void {
-  if (replacement !== undefined && !hasFailed(replacement)) return;
-  const why = replacement?.status.reason ?? 'it was stopped';
+  const isLost = replacement?.status.state === 'lost';
+  if (replacement !== undefined && !isLost && !hasFailed(replacement)) return;
+  const why = isLost ? 'that node is down' : (replacement?.status.reason ?? 'it was stopped');
   throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} is not running: ${why}.`);
 }
 

@@ -5,6 +5,8 @@
 //     stops.
 // R3. Data moves only as the user has seen and confirmed it, so that part is not planned again.
 //
+// It does not use the controller (src/features/rebalance/), which needs the role admin and level 6, and would outlast a killed command.
+//
 // With `--with-data`, a holder keeps its copy until the new one is complete, and privileged apps move only for an admin.
 
 import { Option } from 'clipanion';
