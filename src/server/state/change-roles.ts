@@ -2,14 +2,12 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
-import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
+import type { Image, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
-import { secretsOf } from '../../model/security/secret-references.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
 import { settingsOf } from '../../model/services/references.ts';
-import { isGood } from '../../model/services/revert.ts';
 import { dashboardProtection } from './dashboard-protection.ts';
 import { reasonForFiles } from './file-protection.ts';
 import { protectionOfKeptFile } from './kept-files.ts';
@@ -17,7 +15,7 @@ import { firstOf, type Owner, type Privileges } from './privileged.ts';
 import { providerProtection } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
-import { secretUsersIn, secretUsesOf } from './secret-users.ts';
+import { secretUsesOf } from './secret-users.ts';
 import type { RowChange } from './view.ts';
 
 interface Change<Row> {
@@ -180,29 +178,16 @@ export function reasonForValue(
   kind: 'Setting' | 'Secret',
   name: string,
 ): Reason | undefined {
-  const { rows } = privileges;
-  const users = kind === 'Secret' ? secretUsersIn(rows, ({ secret }) => secret === name) : [];
+  const { ofSecret, programs } = privileges.valueUsers;
+  const users = kind === 'Secret' ? ofSecret(name) : [];
   const userOf = (its: ObjectKind): string | undefined =>
-    users.find(({ row }) => row.kind === its)?.row.metadata.name;
+    users.find((row) => row.kind === its)?.metadata.name;
   const [target, channel] = [userOf('BackupTarget'), userOf('Channel')];
   if (target !== undefined) return ['controls-restic', target];
   if (channel !== undefined) return ['directs-peers', channel];
-  // The secret of a webhook may be a setting.
-  const isUser = (job: Job): boolean =>
-    secretUsesOf(job).some(
-      (use) => use.secret === name && (kind === 'Secret' || use.purpose === 'webhook'),
-    ) ||
-    (kind === 'Setting' && settingsOf(job.spec).has(name));
-  const namesOf = kind === 'Secret' ? secretsOf : settingsOf;
-  // The last complete revision may start again without a request (P3 of privileged.ts).
-  const mayRunIt = ({ metadata, spec }: Service): boolean => {
-    const lastGood = rows.revisionsOf(metadata.name).findLast(isGood);
-    return namesOf(spec).has(name) || (lastGood !== undefined && namesOf(lastGood.spec).has(name));
-  };
-  const services = rows.all('service').filter(mayRunIt);
   return (
     (kind === 'Secret' ? privileges.protectionOfSecret(name) : undefined) ??
-    firstOf([...rows.all('job').filter(isUser), ...services], (owner) => privileges.protectionOf(owner))
+    firstOf(programs[kind](name), (owner) => privileges.protectionOf(owner))
   );
 }
 

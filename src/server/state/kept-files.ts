@@ -1,15 +1,12 @@
 // Who may read the setting with an app's Compose file (src/model/pasted-form.ts): the role that may change the app.
 
-import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
-import { pastedFormName, pastedFormPrefix } from '../../model/pasted-form.ts';
+import { pastedFormPrefix } from '../../model/pasted-form.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { firstOf, type Privileges } from './privileged.ts';
 
-const servicesOf = ({ rows }: Privileges, setting: string): readonly Service[] =>
-  setting.startsWith(pastedFormPrefix)
-    ? rows.all('service').filter((one) => pastedFormName(appNameOf(one)) === setting)
-    : [];
+const servicesOf = ({ valueUsers }: Privileges, setting: string): readonly Service[] =>
+  setting.startsWith(pastedFormPrefix) ? valueUsers.ofKeptFile(setting) : [];
 
 /** Why a developer may neither change nor use `setting`. */
 export const protectionOfKeptFile = (privileges: Privileges, setting: string): Reason | undefined =>

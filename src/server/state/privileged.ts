@@ -36,6 +36,7 @@ import { oidcOptionsIn } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import { type Rows, rowsOf } from './rows.ts';
 import { reservationsIn, secretUsesOf } from './secret-users.ts';
+import { type ValueUsers, valueUsersIn } from './value-users.ts';
 import type { View } from './view.ts';
 
 export type Owner = Service | Job;
@@ -75,6 +76,7 @@ type Index = keyof typeof indexKeys;
 /** It answers for the rows as they are now, and remembers its answers. So it must not outlive a change of them. */
 export class Privileges {
   readonly rows: Rows;
+  readonly valueUsers: ValueUsers;
   readonly #pending: readonly Owner[];
   readonly #reservationOf: (secret: string) => Reason | undefined;
   readonly #reasons = new Map<Owner, Reason | undefined>();
@@ -88,6 +90,7 @@ export class Privileges {
   /** `pending`: services and jobs that a command is about to write. They count in addition to those in `rows`. */
   constructor(rows: Rows, pending: readonly Owner[] = []) {
     this.rows = rows;
+    this.valueUsers = valueUsersIn(rows);
     this.#pending = pending;
     this.#reservationOf = reservationsIn(rows);
   }

@@ -1,5 +1,6 @@
 // The objects that refer to each secret (src/model/security/secret-uses.ts), and the secrets that these reserve for admins.
 
+import { groupBy } from '../../lib/group-by.ts';
 import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
 import { appNameOf } from '../../model/apps.ts';
 import { kinds, objectKinds } from '../../model/kinds.ts';
@@ -66,12 +67,15 @@ export const secretUsersIn = (
 
 /** Looks up the object that reserves a secret for admins. */
 export function reservationsIn(rows: Pick<Rows, 'all' | 'get'>): (secret: string) => Reason | undefined {
-  let users: readonly SecretUser[] | undefined;
+  let users: ReadonlyMap<string, readonly SecretUser[]> | undefined;
   return (secret) => {
     if (isOwnName(secret)) return ['cluster-itself'];
     const provider = oidcOptionsIn(rows)?.app; // Its secrets include the keys with which it signs logins.
-    users ??= secretUsersIn(rows, (use, row) => isReserving(use) || isOfApp(row, provider));
-    const user = users.find(({ use }) => use.secret === secret);
+    users ??= groupBy(
+      secretUsersIn(rows, (use, row) => isReserving(use) || isOfApp(row, provider)),
+      ({ use }) => use.secret,
+    );
+    const user = users.get(secret)?.[0];
     return user && ['objects', user.row.kind, 1, user.row.metadata.name];
   };
 }

@@ -152,8 +152,11 @@ function programsOf(view: View, subject: string): readonly (Service | Job)[] {
 }
 
 /** A developer can have a service print any secret that is not reserved. */
-export function roleForSecrets(view: View, subject: string): Role {
-  const reservationOf = reservationsIn(rowsOf(view));
+export function roleForSecrets(
+  view: View,
+  subject: string,
+  reservationOf = reservationsIn(rowsOf(view)),
+): Role {
   const secrets = programsOf(view, subject).flatMap(({ spec }) => Array.from(secretsOf(spec)));
   return secrets.some((secret) => reservationOf(secret) !== undefined) ? 'admin' : 'developer';
 }

@@ -11,6 +11,7 @@ import { reasonForChange } from '../../state/change-roles.ts';
 import { replacesRun } from '../../state/core-roles.ts';
 import { firstOf, isOwner, Privileges } from '../../state/privileged.ts';
 import type { ObjectRow } from '../../state/row.ts';
+import { reservationsIn } from '../../state/secret-users.ts';
 import type { View } from '../../state/view.ts';
 import { callerOf } from '../callers.ts';
 import { sendJson } from '../context.ts';
@@ -54,27 +55,26 @@ const mixedKinds = [
   'Image',
 ] as const;
 
-/** One object in each turn. */
-function* restrictionsIn(view: View, role: Role): Generator<void, readonly Restriction[]> {
+/** One object in each turn. Its indexes are built once, and may miss a change between two turns: that makes the UIs ask again. */
+export function* restrictionsIn(view: View, role: Role): Generator<void, readonly Restriction[]> {
   const found = new Map<string, Restriction>();
   const add = (kind: string, name: string, ability: Ability, needed: Role): void => {
     const key = `${kind}/${name}`;
     if (!includes(role, needed)) found.set(key, { kind, name, ...found.get(key), [ability]: needed });
   };
-  let known = { index: view.appliedIndex, privileges: Privileges.in(view) };
+  const privileges = Privileges.in(view);
+  const reservationOf = reservationsIn(privileges.rows);
   const rows = mixedKinds.flatMap((kind): readonly ObjectRow[] =>
     Array.from<ObjectRow>(view.table(kinds[kind].table).values()),
   );
   for (const row of role === 'developer' ? rows : rows.filter(isOwner)) {
     yield;
-    if (known.index !== view.appliedIndex)
-      known = { index: view.appliedIndex, privileges: Privileges.in(view) };
     const { name } = row.metadata;
     const service = row.kind === 'Job' ? `job/${name}` : name;
     if (isOwner(row) && usesSecretsNow(view, { service }))
-      add(row.kind, name, 'logs', roleForSecrets(view, service));
+      add(row.kind, name, 'logs', roleForSecrets(view, service, reservationOf));
     if (role !== 'developer') continue;
-    const reasons = reasonsFor(row, known.privileges);
+    const reasons = reasonsFor(row, privileges);
     for (const ability of ['change', 'place', 'run'] as const) {
       if (reasons[ability] === undefined) continue;
       add(row.kind, name, ability, 'admin');
