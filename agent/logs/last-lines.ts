@@ -1,6 +1,6 @@
 // Selects the lines of a log that a status report quotes.
 
-import { stripVTControlCharacters } from 'node:util';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import { isErrorLine, isRestartMark } from '../../src/model/services/output.ts';
 import type { LogFile } from './file.ts';
 
@@ -11,7 +11,7 @@ const searchedMax = 100;
 export function lastLinesOf(file: Pick<LogFile, 'last'>): readonly string[] {
   const all = file.last(searchedMax);
   const lines = all.slice(all.findLastIndex(isRestartMark) + 1);
-  const plain = lines.map((line) => stripVTControlCharacters(line));
+  const plain = lines.map((line) => withoutEscapes(line));
   const at = plain.findLastIndex(isErrorLine);
   const isAboveTrace =
     at >= 0 && at < lines.length - quotedMax && plain.slice(at + 1, at + 5).some(isIndented);

@@ -3,8 +3,8 @@
 // The secrets of a replica are deleted with it, so its log can no longer be masked. The last report that quoted its output is kept
 // instead, which explains a failed run or a reverted rollout.
 
-import { stripVTControlCharacters } from 'node:util';
 import { assistantLimits } from '../../src/features/assistant/limits.ts';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { MaskedLog, MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
@@ -60,7 +60,7 @@ export class MaskedLogs {
       })),
     );
     if (report === undefined) return logs;
-    const [, quote = ''] = stripVTControlCharacters(report.text).split(lastLinesHeading);
+    const [, quote = ''] = withoutEscapes(report.text).split(lastLinesHeading);
     return logs.some(({ text }) => text.includes(quote)) ? logs : [report, ...logs];
   }
 
@@ -72,7 +72,7 @@ export class MaskedLogs {
       // Colours could split a secret. M3 of mask.ts finds one that a cut has split.
       const text = this.#options
         .lastLines(assigned.assignmentId, count)
-        .map((line) => stripVTControlCharacters(line).slice(0, 2 * assistantLimits.lineCharsMax))
+        .map((line) => withoutEscapes(line).slice(0, 2 * assistantLimits.lineCharsMax))
         .join('\n');
       const values = hidden.map((value) => Buffer.from(value));
       return await this.#options.masking.output(

@@ -1,6 +1,8 @@
 // Formats text for a terminal: control characters in data are neutralised, and columns align in any script. The CLI's own text is ASCII,
 // because the locale may lack UTF-8.
 
+export { withoutEscapes } from '../lib/escapes.ts';
+
 /** Control characters (C0, DEL, C1), line separators and bidirectional controls. */
 const unprintable = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
@@ -24,12 +26,6 @@ export function escaped(text: string): string {
       one === '\n' || one === '\t' ? one : `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
     );
 }
-
-// oxlint-disable-next-line no-control-regex
-const escapes = /\u001b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[()][0-~]|[@-_])/g;
-
-/** `text` without colours and other escape sequences. */
-export const withoutEscapes = (text: string): string => text.replaceAll(escapes, '');
 
 /** How many terminal cells `text` takes. */
 export function widthOf(text: string): number {

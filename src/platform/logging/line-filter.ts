@@ -1,6 +1,6 @@
 // Tests log lines against the `grep` and `level` of a selection.
 
-import { stripVTControlCharacters } from 'node:util';
+import { withoutEscapes } from '../../lib/escapes.ts';
 import { isAtLeast, levelOf } from '../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../protocol/agent/log-selection.ts';
 import { compilePattern } from './line-pattern.ts';
@@ -19,7 +19,7 @@ export function lineTestOf({
 const acrossColours =
   (test: (line: string) => boolean) =>
   (line: string): boolean =>
-    test(line) || (line.includes('\x1b') && test(stripVTControlCharacters(line)));
+    test(line) || (line.includes('\x1b') && test(withoutEscapes(line)));
 
 function textTestOf(grep: string, ignoreCase: boolean): (line: string) => boolean {
   const expression = /^\/(.+)\/$/.exec(grep)?.[1];
