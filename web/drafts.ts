@@ -4,6 +4,7 @@
 // gets. An insecure cluster has no such key, and there a draft that may have a password stays in memory.
 
 import { valueOf } from '../src/views/model/response.ts';
+import { mayHavePassword } from './draft-passwords.ts';
 import { member } from './federation/member.ts';
 import { useOnce } from './live/once.ts';
 import { state, ticket, useSession } from './session/session.ts';
@@ -89,11 +90,6 @@ const isInsecure = (): boolean => state.value.kind === 'in' && ticket() === unde
 
 const keyOf = (user: string): string | undefined =>
   state.value.kind === 'in' && state.value.name === user ? state.value.draftKey : undefined;
-
-const mayHavePassword = (draft: unknown): boolean =>
-  typeof draft === 'string'
-    ? /pass|pw|secret|token|key|salt|credential|auth|:\S*@/i.test(draft)
-    : typeof draft === 'object' && draft !== null && Object.values(draft).some(mayHavePassword);
 
 const bytesOf = (base64: string): Uint8Array<ArrayBuffer> =>
   Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
