@@ -39,6 +39,10 @@ test('a conversion begins, and fills no volume that has data', async () => {
   });
   await ask(convert, '409 CONFLICT', into('data'));
   await ask(convert, '422 INVALID', into('files', 'files'));
+  const { appliedIndex } = world.lab.state;
+  await ask(convert, '409 CONFLICT', { ...into('data'), query: 'dryRun=true' });
+  await ask(convert, '202', { ...into('files'), query: 'dryRun=true' });
+  expect(world.lab.state.appliedIndex).toBe(appliedIndex);
   const { id } = await ask<{ id: string }>(convert, '202', into('files'));
   expect(world.row('files').status.operation).toMatchObject({ id, conversion: { app: 'new', source } });
   const paths = 'post /api/apps/{name}/paths';

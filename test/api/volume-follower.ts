@@ -21,6 +21,7 @@ export async function followerOf(
   const listen = (role: Partial<FakeControlPlane>): Promise<string> => {
     const controlPlane = Object.assign(new FakeControlPlane(), role, {
       view: world.lab.state,
+      dryRun: async (body: CommandBody) => world.lab.state.dryRun(body, world.lab),
       propose: async (body: CommandBody, origin?: Origin) => {
         const { result } = world.lab.entry(body, origin);
         return result?.kind === 'repeated' ? result : { index: world.lab.state.appliedIndex, result };

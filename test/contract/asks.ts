@@ -54,6 +54,18 @@ export function manifestOf(cluster: Cluster, owner: string): object {
 
 const named = (name: string): Ask => ({ path: { name } });
 
+/** These name their objects in the body. The rebalance skips its move, since the service has no such replica. */
+export const plansOf = ({
+  node,
+  volume,
+  app,
+}: Readonly<Record<'node' | 'volume' | 'app', string>>): Readonly<Record<string, Ask>> => ({
+  'post /api/plans/drain': { body: { nodes: [node] } },
+  'post /api/plans/move': { body: { volumes: [volume] } },
+  'post /api/plans/protection': { body: { app } },
+  'post /api/rebalance': { body: { moves: [{ service: service.name, index: 9, from: node, to: node }] } },
+});
+
 /** By the operation's name. `manifest` is one of `service`; `joiner` waits to be added. */
 export function soundAsks(facts: {
   readonly manifest: object;
@@ -98,6 +110,7 @@ export function soundAsks(facts: {
     'post /api/nodes/{name}/unwitness': named(nodeName),
     'post /api/nodes/{name}/drain': { ...named(nodeName), body: { deadlineSeconds: 600 } },
     'post /api/nodes/{name}/labels': { ...named(nodeName), body: { labels: { rack: 'a' } } },
+    ...plansOf({ node: nodeName, volume: 'unused', app: 'contract' }),
     'get /api/settings/{name}': named(settingName),
     'put /api/settings/{name}': { ...named(settingName), body: { data: 'good morning' } },
     'delete /api/settings/{name}': named(settingName),

@@ -17,7 +17,17 @@ import { largeManifest } from '../e2e/services.ts';
 import { commitFiles } from '../git/commit-files.ts';
 import { journey } from '../journey.ts';
 import { gone, whileAged } from './aged.ts';
-import { archive, manifestOf, pushOf, nodeName, routes, service, soundAsks, withData } from './asks.ts';
+import {
+  archive,
+  manifestOf,
+  plansOf,
+  pushOf,
+  nodeName,
+  routes,
+  service,
+  soundAsks,
+  withData,
+} from './asks.ts';
 import { type Ask, Contract, lockedTags } from './contract.ts';
 import { connections, exchange } from './raw.ts';
 import { slowWatcher } from './slow-watcher.ts';
@@ -32,6 +42,7 @@ const follow = 'put /api/repositories/{name}';
 const deploy = 'post /api/deploy';
 /** These read before they write, so they submit nothing without a quorum. */
 const undos = ['post /api/apps/{name}/undo', 'post /api/services/{name}/undo'];
+const rebalance = 'post /api/rebalance';
 const upload = 'put /api/archives/{digest}/content';
 const add = 'post /api/cluster/peers';
 const promote = 'post /api/cluster/peers/{id}/promote';
@@ -52,7 +63,7 @@ beforeAll(async () => {
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
   // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document,
-  // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates, test/control the plans,
+  // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates,
   // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address, links and takeovers.
   const elsewhere = new Set([
     'tunnels',
@@ -66,7 +77,6 @@ beforeAll(async () => {
     'backups',
     'updates',
     'takeovers',
-    'plans',
     ...lockedTags,
   ]);
   contract = new Contract(
@@ -136,9 +146,10 @@ journey('a cluster gives every response of its document', (step) => {
     const api = await anyApi();
     expect(contract.note(await send(api, { method: 'GET', target: '/nowhere' })).status).toBe(404);
     expect(contract.note(await send(api, { method: 'PATCH', target: '/api/cluster' })).status).toBe(405);
+    const ofAbsent = { ...sound, ...plansOf({ node: 'absent', volume: 'absent', app: 'absent' }) };
     for (const name of contract.answering(404)) {
       if (name === putSetting) continue; // it makes what is not there
-      const ask = { ...sound[name], path: { name: 'absent', id: 'absent', digest: archive.digest } };
+      const ask = { ...ofAbsent[name], path: { name: 'absent', id: 'absent', digest: archive.digest } };
       const body = name.endsWith('/transfer') ? { to: 'absent' } : ask.body;
       await contract.expect(api, name, '404 NOT_FOUND', { ...ask, body });
     }
@@ -250,12 +261,24 @@ journey('a cluster gives every response of its document', (step) => {
     const ofApp = ['undo', 'stop', 'start', 'restart', 'protect'].map(
       (verb) => `post /api/apps/{name}/${verb}`,
     );
-    for (const name of [...ofApp, 'delete /api/apps/{name}']) {
+    const bodies: Readonly<Record<string, unknown>> = {
+      'post /api/apps/{name}/undo': { keepData: true },
+      'post /api/apps/{name}/stop': { eject: true },
+      [rebalance]: sound[rebalance]!.body,
+    };
+    const unversioned = [...ofApp, 'delete /api/apps/{name}', rebalance, 'delete /api/rebalance'];
+    for (const name of unversioned) {
       const headers = { 'idempotency-key': 'app', 'content-type': 'application/json' };
-      const body = name.endsWith('/undo') ? '{"keepData":true}' : '{}';
-      await ask(name, '202', { headers, body });
+      const body = JSON.stringify(bodies[name] ?? {});
+      await ask(name, name.endsWith('/rebalance') ? '204' : '202', { headers, body });
       await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers, body: `${body} ` });
     }
+    for (const plan of ['drain', 'move', 'protection']) await ask(`post /api/plans/${plan}`, '200');
+    const conversion = {
+      node: 'absent',
+      volumes: [{ volume: 'new', source: { kind: 'path', path: '/srv' } }],
+    };
+    await ask('post /api/plans/protection', '409 CONFLICT', { body: { app: 'contract', conversion } });
     await ask('post /api/services/{name}/scale', '200');
     await ask('post /api/services/{name}/stop', '200');
     await ask('post /api/services/{name}/restart', '409 CONFLICT');
@@ -271,7 +294,7 @@ journey('a cluster gives every response of its document', (step) => {
     await ask('post /api/nodes/{name}/witness', '409 CONFLICT');
     await ask('delete /api/nodes/{name}', '409 CONFLICT');
     for (const name of contract.refusing('IDEMPOTENCY_MISMATCH')) {
-      if (name.includes('/api/apps/')) continue; // an app has no version
+      if (unversioned.includes(name)) continue;
       const key = { 'idempotency-key': 'one' };
       await ask(name, '412 PRECONDITION_FAILED', { headers: { ...key, 'if-match': '"1"' } });
       await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers: { ...key, 'if-match': '"2"' } });
@@ -405,7 +428,8 @@ journey('a cluster gives every response of its document', (step) => {
       const { status, body } = await request<Node>(`${api}/api/nodes/${nodeName}`);
       return status === 200 && body.status.state === 'down';
     });
-    for (const name of contract.answering(204)) await contract.expect(api, name, '204', sound[name]);
+    for (const name of contract.answering(204).filter((one) => one !== rebalance))
+      await contract.expect(api, name, '204', sound[name]);
   });
 
   step('a key of so long ago that nobody knows any more whether it was used', async () => {
