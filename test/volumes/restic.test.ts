@@ -204,7 +204,7 @@ describe.for([
   ['a current restic', currentRestic],
 ] as const)('%s', ([, program]) => {
   test.skipIf(program === undefined)(
-    'lists, reads and unpacks one path that looks like a pattern',
+    'lists, reads, packs and unpacks one path that looks like a pattern',
     async () => {
       const bench = new Bench(program);
       const content = 'text'.repeat(1e6); // More than a pipe holds.
@@ -225,6 +225,13 @@ describe.for([
       await at(`d/${name}`).download(output);
       output.end();
       expect((await received).equals(Buffer.from(`4000000\n${content}`))).toBe(true);
+      const tar = new PassThrough();
+      const packed = buffer(tar);
+      await at('d').dump(tar);
+      tar.end();
+      const fromTar = fs.mkdtempSync(join(bench.directory, 'tar'));
+      execFileSync('tar', ['-x', '-C', fromTar], { input: await packed });
+      expect(execFileSync('diff', ['-r', directory, join(fromTar, 'data/d')], { encoding: 'utf8' })).toBe('');
       const unpacked = join(bench.directory, 'data/d');
       await at(`d/${name}`).unpack(dirname(unpacked));
       expect([fs.readdirSync(unpacked), fs.statSync(unpacked).mode & 0o777]).toEqual([
