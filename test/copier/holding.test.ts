@@ -4,14 +4,14 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import timers, { setImmediate } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { KeptGenerationReader } from '../../agent/volumes/copier/kept-generation-reader.ts';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import type { CopierConfig, Loan } from '../../agent/volumes/replication/calls.ts';
 import { Holding } from '../../agent/volumes/replication/holding.ts';
+import { systemClock } from '../../src/lib/clock.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { keeping, newRig, type TestHolder } from './rig.ts';
@@ -146,15 +146,12 @@ test('a download that holds up a backup for too long is ended, but not for anoth
 test('a round of verifications that fails is logged, and the next one takes place', async () => {
   const holder = await newRig().holder();
   const due = vi.spyOn(holder.copies.rounds, 'due').mockRejectedValueOnce(new Error('too many open files'));
-  const sleep = vi
-    .spyOn(timers, 'setTimeout')
-    .mockResolvedValueOnce(undefined)
-    .mockResolvedValueOnce(undefined);
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    sleep.mockRestore();
-    syncBuiltinESMExports();
-  });
+  const atOnce: typeof systemClock.after = (_, callback) => {
+    queueMicrotask(callback);
+    return () => {};
+  };
+  const after = vi.spyOn(systemClock, 'after').mockImplementationOnce(atOnce).mockImplementationOnce(atOnce);
+  onTestFinished(() => after.mockRestore());
   const log = vi.fn<Log>();
   holdingOn(holder, undefined, log);
   await setImmediate();

@@ -47,7 +47,7 @@ export async function crashAtSteps(
   const every = Math.min(type === 'mergerfs' && stride > 1 ? 3 * stride : stride, Math.ceil(steps / 6));
   let kills = 0;
   for (let at = 0; at < steps; at++) {
-    const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % every === 0;
+    const isChosen = at === 0 || at === steps - 4 || at === steps - 1 || (at + freshSeed) % every === 0;
     if (isChosen && (await attempt(at)).isKilled) kills++;
   }
   expect(kills).toBeGreaterThan(1);
