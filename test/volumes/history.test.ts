@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/model/objects.ts';
@@ -40,6 +41,11 @@ async function succeeds(...args: readonly string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await rig.cli(...args);
   expect(exitCode, `stderr: ${stderr}`).toBe(0);
   return stdout;
+}
+
+async function clientAs(name: string, role: string): Promise<OrionClient> {
+  const token = (await succeeds('token', 'create', '--name', name, '--role', role)).trim();
+  return new OrionClient({ peers: rig.cluster.peerUrls(), ca: rig.env['ORION_CA'] ?? '', token });
 }
 
 type Kept = Extract<HistoryEntry, { kind: 'kept' }>;
@@ -170,6 +176,62 @@ journey('data is kept, restored, imported and exported', (step) => {
     },
   );
 
+  step(
+    "a file is uploaded while its app is stopped, and comes back in a tar of the holder's copy",
+    async () => {
+      await rig.apply('site', [notesService('site')]);
+      await rig.untilCopied('site');
+      await rig.addNote('site', 'old');
+      await succeeds('stop', 'site');
+      await rig.cluster.until('it has stopped', async () => (await rig.cluster.running('site')).length === 0);
+      const site = rig.client.volume('site');
+      const { sha256: replaces } = await site.text('notes');
+      await rig.client.writeVolumeFile('site', { path: 'notes', bytes: 4, replaces }, [Buffer.from('new\n')]);
+      const began = new Date().toISOString();
+      await succeeds('volume', 'copy', 'site');
+      const { id: at } = await rig.cluster.until('the history has that copy', async () =>
+        (await site.history()).entries.find(({ kind, time }) => kind === 'copy' && time >= began),
+      );
+      const input = await buffer(site.download({ at, path: '', format: 'tar' }));
+      expect(execFileSync('tar', ['-xO', './notes'], { input, encoding: 'utf8' })).toBe('new\n');
+    },
+  );
+
+  step('an upload that is cancelled leaves nothing', async () => {
+    const { node } = (await rig.volume('site')).status;
+    const scratch = join(rig.agent(node).dataDir, 'volumes', '.scratch');
+    const isStaged = (): boolean => spawnSync('grep', ['-rqF', 'cancelled', scratch]).status === 0;
+    async function* content(): AsyncGenerator<Buffer> {
+      yield Buffer.alloc(MiB, 'cancelled');
+      await rig.cluster.until('the node has its first part', isStaged);
+      throw new Error('cancelled');
+    }
+    const file = { path: 'notes', bytes: 2 * MiB, replaces: 'any' };
+    await expect(rig.client.writeVolumeFile('site', file, content())).rejects.toThrow('cancelled');
+    await rig.cluster.until('that part is gone', () => !isStaged());
+    const data = rig.dataOf('site', node);
+    expect([fs.readdirSync(data), notesIn(data)]).toEqual([['notes'], 'new\n']);
+  });
+
+  step('an upload needs the role developer, and admin for the volume of a privileged app', async () => {
+    const [viewer, developer] = [await clientAs('viewer', 'readonly'), await clientAs('editor', 'developer')];
+    const upload = (client: OrionClient, path: string): Promise<void> =>
+      client.writeVolumeFile('site', { path, bytes: 1 }, [Buffer.from('x')]);
+    await expect(upload(viewer, 'refused')).rejects.toMatchObject({ code: 'FORBIDDEN' });
+    await upload(developer, 'allowed');
+    const mounts = [
+      { volume: 'site', target: '/data' },
+      { source: '/etc', target: '/host' },
+    ];
+    const services = ['site', 'root'].map((name) => ({ name, image: name, replicas: 0, mounts }));
+    await rig.apply('site', [], { services });
+    await expect(upload(developer, 'refused')).rejects.toMatchObject({ code: 'FORBIDDEN' });
+    await expect(developer.volume('site').text('notes')).rejects.toMatchObject({ code: 'FORBIDDEN' });
+    await upload(rig.client, 'by-admin');
+    const data = rig.dataOf('site', (await rig.volume('site')).status.node);
+    expect(fs.readdirSync(data)).toEqual(['allowed', 'by-admin', 'notes']);
+  });
+
   step('an imported directory is exported as a tar file that GNU tar unpacks to the same files', async () => {
     const [source, unpacked] = [directory('source'), directory('unpacked')];
     const script = `mkdir -m 700 private && echo old > notes && ln notes private/same && ln -s /etc/passwd link
@@ -206,8 +268,7 @@ journey('data is kept, restored, imported and exported', (step) => {
     }
     expect([(await rig.volume('old')).status.epoch, await rig.notes('old')]).toEqual([status.epoch, ['old']]);
 
-    const token = (await succeeds('token', 'create', '--name', 'dev', '--role', 'developer')).trim();
-    const client = new OrionClient({ peers: rig.cluster.peerUrls(), ca: rig.env['ORION_CA'] ?? '', token });
+    const client = await clientAs('dev', 'developer');
     const source = { kind: 'path', path: join(rig.cluster.directory, 'source') } as const;
     await expect(client.volume('old').import({ node: 'node-2', source })).rejects.toMatchObject({
       code: 'FORBIDDEN',
