@@ -3,12 +3,10 @@
 import './apps.css';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { membersOf } from '../../src/model/apps.ts';
 import { situationsAfter } from '../../src/views/apps/groups.ts';
 import { subjectNamed } from '../../src/views/apps/subject.ts';
 import { causesOf } from '../../src/views/model/causes.ts';
-import { refOf } from '../../src/views/model/refs.ts';
-import { mayDo } from '../actions/abilities.ts';
+import { mayReadLogsOfApp } from '../actions/abilities.ts';
 import { hasPastedCompose } from '../deploy/pasted.ts';
 import { store } from '../live/store.ts';
 import { useApps } from '../overview/apps.tsx';
@@ -44,9 +42,7 @@ export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>)
     );
   const tabs = [
     { id: '', title: 'Summary', content: <Summary subject={subject} /> },
-    ...(membersOf(subject.app).some((one) => mayDo(refOf(one), 'logs'))
-      ? [{ id: 'logs', title: 'Logs', content: logs }]
-      : []),
+    ...(mayReadLogsOfApp(name) ? [{ id: 'logs', title: 'Logs', content: logs }] : []),
     { id: 'data', title: 'Data', content: <AppData subject={subject} /> },
     { id: 'history', title: 'History', content: <History subject={subject} /> },
     ...(hasPastedCompose(world, name)

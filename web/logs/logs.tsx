@@ -6,7 +6,9 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { limits } from '../../src/lib/limits.ts';
 import { appNameOf, serviceNameOfMember } from '../../src/model/apps.ts';
 import { loggedAppOf, type LogLine } from '../../src/protocol/agent/logs.ts';
+import { refOf } from '../../src/views/model/refs.ts';
 import { withoutEscapes } from '../../src/views/text.ts';
+import { mayDo } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { downloadText } from '../ui/download.ts';
@@ -136,13 +138,13 @@ export function Logs({ source }: { readonly source: string }): VNode {
   );
 }
 
-/** The services and jobs of an app, by their names in its log. */
+/** The readable services and jobs of an app, by their names in its log. */
 function membersOf(app: string | undefined): readonly string[] {
   const { services, objects } = store.world;
   return app === undefined
     ? []
     : [...services.values(), ...objects.Job.values()]
-        .filter((one) => appNameOf(one) === app)
+        .filter((one) => appNameOf(one) === app && mayDo(refOf(one), 'logs'))
         .map(serviceNameOfMember)
         .toSorted();
 }

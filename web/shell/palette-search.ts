@@ -5,7 +5,7 @@ import { appNamesOf } from '../../src/model/apps.ts';
 import { objectKinds } from '../../src/model/kinds.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { objectNames, type Verb, verbs } from '../../src/views/model/verbs.ts';
-import { mayDo } from '../actions/abilities.ts';
+import { mayDo, mayReadLogsOfApp } from '../actions/abilities.ts';
 import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
@@ -49,7 +49,7 @@ function allEntries(): readonly Entry[] {
     ...[...services.keys()]
       .filter((name) => mayDo({ kind: 'Service', name }, 'logs'))
       .map((name) => link(`Logs ${name}`, 'Service', logsPath(name))),
-    ...apps.map((name) => link(`Logs ${name}`, 'App', appPath(name, 'logs'))),
+    ...apps.filter(mayReadLogsOfApp).map((name) => link(`Logs ${name}`, 'App', appPath(name, 'logs'))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>
       commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${nameOf(ref)}`, run, hint: ref.kind })),

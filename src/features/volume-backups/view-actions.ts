@@ -13,5 +13,12 @@ async function test(client: OrionClient, name: string): Promise<string> {
 
 export const backupTargetActions: readonly KindAction<BackupTarget>[] = [
   testAction('backup target', 'test whether the nodes can write to it', test),
-  { ...deleteAction('BackupTarget', () => 'its backups stay where they are'), role: 'admin' },
+  {
+    ...deleteAction('BackupTarget', () => 'its backups stay where they are'),
+    role: 'admin',
+    label: ({ metadata }, { objects }) =>
+      [...objects.Volume.values()].some(({ spec }) => spec.backup?.to === metadata.name)
+        ? undefined
+        : 'Delete',
+  },
 ];

@@ -323,6 +323,7 @@ journey(
       await fill({ 'Host name': 'pasted.home.arpa', 'Allowed addresses': 'nonsense' });
       await button(page, 'Save').click();
       await field('Allowed addresses').and(page.locator('[aria-invalid]')).waitFor();
+      await see(page, /^Allowed addresses: /);
       expect(await screenDefects(page, 'route-form')).toEqual([]);
       await fill({ 'Allowed addresses': '' });
       await save();

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Locator, Page, Request } from 'playwright-core';
+import type { Locator, Page, Request, Response } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Role } from '../../../src/model/security/roles.ts';
 import { selfSigned } from '../../proxy/http/self-signed.ts';
@@ -19,6 +19,14 @@ const generated = /^\/(events|replicas|alerts|silences|runs|backups|tokens)\/[^/
 
 /** Marks a response that the test has sent in place of the cluster. */
 const mockHeader = 'x-mock';
+
+function isRefusal(response: Response): boolean {
+  const status = response.status();
+  // An undo first asks whether the data could go back, too. After this response, it does not offer that.
+  const isDryRun = response.request().method() === 'GET' && response.url().includes('/undo-with-data');
+  if (status === 409 && isDryRun) return false;
+  return status >= 400 && status < 500 && !(mockHeader in response.headers());
+}
 
 /** Valid input for the required fields of all forms, by their names. */
 type Samples = Readonly<Record<string, string>>;
@@ -41,9 +49,8 @@ class Visitor {
     page.on('requestfailed', (request) => this.#writes.delete(request));
     page.on('response', (response) => {
       this.#writes.delete(response.request());
-      const status = response.status();
-      if (status >= 400 && status < 500 && !(mockHeader in response.headers()))
-        this.refusals.push(`${this.clicked.at(-1)}: ${status} from ${response.url()}`);
+      if (isRefusal(response))
+        this.refusals.push(`${this.clicked.at(-1)}: ${response.status()} from ${response.url()}`);
     });
   }
 
