@@ -2,6 +2,7 @@
 
 import { appPath, parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
+import { hasDialog } from '../ui/modal.tsx';
 import { singleKeys } from './keys.ts';
 import { openHelp } from './open-help.tsx';
 import { openPalette } from './palette.tsx';
@@ -53,8 +54,7 @@ function handlerOf(key: string): (() => void) | undefined {
 function onKeyDown(event: KeyboardEvent): void {
   const target = event.target as Element;
   // A dialog that this key has just closed is no longer connected.
-  if (event.defaultPrevented || event.altKey || !target.isConnected || document.querySelector('dialog[open]'))
-    return;
+  if (event.defaultPrevented || event.altKey || !target.isConnected || hasDialog()) return;
   const isChord = event.ctrlKey || event.metaKey;
   const key = isChord ? `ctrl-${event.key}` : event.key;
   if (key !== 'ctrl-k' && target.matches('input, textarea, select')) {

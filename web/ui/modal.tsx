@@ -17,6 +17,9 @@ export const openDialog = (title: string, content: Dialog['content']): void =>
   current.set({ title, content });
 export const closeDialog = (): void => current.set(undefined);
 
+/** Also while the browser has closed a held one, and `onClose` has not opened it again. */
+export const hasDialog = (): boolean => current.value !== undefined;
+
 let held: Dialog | undefined;
 
 /** Keeps the user from dismissing the open dialog, whose request cannot be taken back. Returns the function that ends that. */

@@ -160,6 +160,12 @@ describe.skipIf(!hasChromium)('the three interfaces agree', () => {
     expect(await page.getByRole('button', { name: /^Fail over/ }).allInnerTexts()).toEqual(
       name === 'machine-down' ? ['Fail over wiki'] : [],
     );
+    if (name === 'without-target') {
+      const tops = await page.evaluate<number[]>(
+        `[...document.querySelectorAll('.checklist > li')].map((one) => one.offsetTop)`,
+      );
+      expect(tops, 'the five steps of the setup fit one row').toEqual(Array(5).fill(tops[0]));
+    }
     if (name === 'ejecting-and-crashing') expect(await screenDefects(page, name)).toEqual([]);
     expect(errors).toEqual([]);
   });

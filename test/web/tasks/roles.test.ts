@@ -14,6 +14,8 @@ import { startRig, type TaskRig } from './rig.ts';
 
 /** These are clicked after all others, which need the objects. */
 const removing = /^(Delete|Remove|Revoke|Stop|Drain)\b/;
+/** A run may end between the click and the request. */
+const racing = 'Cancel';
 /** The cluster has any number of these. */
 const generated = /^\/(events|replicas|alerts|silences|runs|backups|tokens)\/[^/]+/;
 
@@ -64,7 +66,7 @@ class Visitor {
       const labels = await this.#page
         .locator('main button:visible:not(th *, [aria-pressed], [aria-label])')
         .allInnerTexts();
-      for (const label of labels.filter(Boolean)) {
+      for (const label of labels.filter((one) => one !== '' && one !== racing)) {
         // All tabs of an object have the buttons of its heading.
         const key = [...path.split('/', 3), label].join(' ');
         if (seen.has(key)) continue;
