@@ -6,8 +6,8 @@
 import { once } from 'node:events';
 import { setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
-import { stripVTControlCharacters } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import { Engine, isStatus } from '../../src/platform/engine/engine.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
@@ -122,7 +122,7 @@ function memoryHint(): string {
 function onOutput(text: string): void {
   const lines = (pending + text).split(/[\r\n]/);
   pending = (lines.at(-1) ?? '').length < buildLimits.lineCharsMax ? (lines.pop() ?? '') : '';
-  for (const line of lines.map((one) => stripVTControlCharacters(one))) {
+  for (const line of lines.map(withoutEscapes)) {
     noteRefusals(line);
     for (let at = 0; at < line.length; at += buildLimits.lineCharsMax)
       send({ line: masked(line.slice(at, at + buildLimits.lineCharsMax)) });

@@ -1,8 +1,6 @@
 // Formats text for a terminal: control characters in data are neutralised, and columns align in any script. The CLI's own text is ASCII,
 // because the locale may lack UTF-8.
 
-export { withoutEscapes } from '../lib/escapes.ts';
-
 /** Control characters (C0, DEL, C1), line separators and bidirectional controls. */
 const unprintable = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 

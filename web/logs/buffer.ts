@@ -1,7 +1,7 @@
 // The lines of a log view: the newest ones within a bound, and those of them that match the search and the chosen service.
 
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
-import { withoutEscapes } from '../../src/views/text.ts';
 import { type Part, partsOf } from './colours.ts';
 
 interface Bounds {

@@ -1,7 +1,7 @@
 // Splits a log line by its ANSI colours and by the matches of a search. Every colour becomes the nearest one of the theme,
 // which is readable in light and dark. Backgrounds and all other escape sequences are dropped.
 
-import { withoutEscapes } from '../../src/views/text.ts';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 
 export interface Part {
   readonly text: string;

@@ -3,11 +3,12 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import { fnv1a } from '../../src/lib/fnv.ts';
 import { isRestartMark, isErrorLine } from '../../src/model/services/output.ts';
 import { levelOf, type LogLevel } from '../../src/protocol/agent/log-level.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
-import { printable, withoutEscapes } from '../../src/views/text.ts';
+import { printable } from '../../src/views/text.ts';
 import { clockText, timeText } from '../../src/views/time.ts';
 import type { LogBuffer } from './buffer.ts';
 import type { Part } from './colours.ts';

@@ -3,11 +3,11 @@
 import './logs.css';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { withoutEscapes } from '../../src/lib/escapes.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { appNameOf, serviceNameOfMember } from '../../src/model/apps.ts';
 import { loggedAppOf, type LogLine } from '../../src/protocol/agent/logs.ts';
 import { refOf } from '../../src/views/model/refs.ts';
-import { withoutEscapes } from '../../src/views/text.ts';
 import { mayDo } from '../actions/abilities.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';

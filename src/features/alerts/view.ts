@@ -9,13 +9,13 @@ import {
   isFiringProblem,
   isNews,
   ruleText,
-  silencesOf,
 } from '../../views/explain/alert-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import { heading } from '../../views/kinds/facts.ts';
 import type { Fact, KindView } from '../../views/kinds/kind-view.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
 import { ageSeconds } from '../../views/model/wording.ts';
+import type { World } from '../../views/model/world.ts';
 import { ageOf, untilText } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 import type { Alert, Incident, Silence } from './schema.ts';
@@ -38,6 +38,9 @@ const rankOf = (alert: Alert): number =>
   Object.keys(tones).indexOf(wordOf(alert)) * 2 + Number(severityOf(alert) !== 'critical');
 const byUrgency = (a: Alert, b: Alert): number =>
   rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
+
+export const silencesOf = (world: World, alert: string): readonly Silence[] =>
+  [...world.objects.Silence.values()].filter(({ spec }) => spec.alert === alert);
 
 const sinceOf = (alert: Alert): string | undefined => currentIncidents(alert)[0]?.since;
 const ruleOf = (alert: Alert): string =>

@@ -1,7 +1,8 @@
 // Renders facts as text within a token budget. All text for models passes through here.
 
+import { withoutEscapes } from '../../lib/escapes.ts';
 import { withoutUrlCredentials } from '../../lib/url-credentials.ts';
-import { printable, withoutEscapes } from '../../views/text.ts';
+import { printable } from '../../views/text.ts';
 import { assistantLimits } from './limits.ts';
 
 export interface Section {

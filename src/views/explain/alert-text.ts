@@ -1,9 +1,8 @@
 // Describes alerts for the CLI and both UIs.
 
-import type { Alert, Incident, Silence } from '../../features/alerts/schema.ts';
+import type { Alert, Incident } from '../../features/alerts/schema.ts';
 import { type BuiltInName, peerAlertNames } from '../../model/alerts/names.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
-import type { World } from '../model/world.ts';
 
 type PeerProblem = ClusterView['alarms'][number];
 
@@ -61,6 +60,3 @@ function formatExactly(seconds: number): string {
   if (seconds % 3_600 === 0) return `${seconds / 3_600}h`;
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }
-
-export const silencesOf = (world: World, alert: string): readonly Silence[] =>
-  [...world.objects.Silence.values()].filter(({ spec }) => spec.alert === alert);

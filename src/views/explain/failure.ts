@@ -1,5 +1,6 @@
 // Splits what agents report of a failure into its parts, so that views can lead with the useful one.
 
+import { withoutEscapes } from '../../lib/escapes.ts';
 import type { Condition } from '../../model/metadata.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { restartCauseIn } from '../../model/services/crashes.ts';
@@ -12,7 +13,6 @@ import {
   type ReplicaReason,
   warningPrefix,
 } from '../../model/services/replica.ts';
-import { withoutEscapes } from '../text.ts';
 
 export interface Failure {
   readonly reason: ReplicaReason | undefined;

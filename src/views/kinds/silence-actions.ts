@@ -2,8 +2,8 @@
 
 import { alertLimits } from '../../features/alerts/limits.ts';
 import type { Alert } from '../../features/alerts/schema.ts';
+import { silencesOf } from '../../features/alerts/view.ts';
 import { durationMs } from '../../lib/duration.ts';
-import { silencesOf } from '../explain/alert-text.ts';
 import { type Outcome, say } from '../model/outcome.ts';
 import { ask, line, send, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';

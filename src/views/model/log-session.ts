@@ -3,10 +3,10 @@
 // L1. At most `linesMax` lines are kept; the oldest are dropped.
 // L2. Following always shows the newest line. Scrolling up pauses: the visible lines stay until they leave the ring.
 
+import { withoutEscapes } from '../../lib/escapes.ts';
 import { isRestartMark } from '../../model/services/output.ts';
 import { type LogLevel, levelOf } from '../../protocol/agent/log-level.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
-import { withoutEscapes } from '../text.ts';
 import { clockText } from '../time.ts';
 import { clean, type Line, type Span, span, type Tone, window, wrap } from './cells.ts';
 import type { Filter } from './filter.ts';
