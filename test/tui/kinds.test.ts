@@ -8,7 +8,7 @@ import { commonActions } from '../../src/views/model/actions.ts';
 import { ask, line, write } from '../../src/views/model/questions.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { emptyTexts } from '../../tui/model/views/empty-texts.ts';
-import { emptyTexts } from '../../tui/model/views/empty-texts.ts';
+import { demoJobs, run } from './demo-jobs.ts';
 import { Driver, requestsOf } from './driver.ts';
 
 function screenAfter(command: string, options: Partial<ModelOptions> = {}): Driver {
