@@ -16,10 +16,11 @@ const labelOf = ({ labels }: Control): string | undefined =>
     ?.textContent?.split(/ \(|,/)[0]
     ?.trim();
 
+const wordsOf = (text = ''): string => `${text.toLowerCase()} `;
+
 /** A variable is known by the name that the user has typed. */
 function controlFor(form: HTMLElement, field: string): Control | undefined {
   const controls = [...form.querySelectorAll<Control>('input, textarea, select')];
-  const wordsOf = (text = ''): string => `${text.toLowerCase()} `;
   return (
     controls.find(({ name }) => name !== '' && keyOf(name) === keyOf(field)) ??
     controls.find((one) => wordsOf(labelOf(one)) === wordsOf(field)) ??

@@ -2,7 +2,7 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
-import type { Image, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
+import type { Image, ObjectOf, ServiceSpec } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';

@@ -50,10 +50,10 @@ test.each(recordings.map((file) => basename(file, '.json')))(
     const world = new World();
     world.reset(objects, 1);
     world.measure({ ...stats, ageMs: 0 });
-    const problems = problemsIn({ world, wallMs: stats.at, isInsecure: false }).flatMap((one) => [
+    const problems = problemsIn({ world, wallMs: stats.at, isInsecure: false }).map((one) => [
       one.summary,
       one.detail,
-      ...one.steps.map(({ command }) => `\`${command}\``),
+      one.steps.map(({ command }) => `\`${command}\``),
     ]);
     const reports = objects.map((one) => (one.kind === 'Event' ? one.spec.message : one.status));
     const texts = sentencesIn([problems, reports, apps.map(({ status }) => status), losses]);
