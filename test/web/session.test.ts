@@ -280,7 +280,11 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
 
     await page.getByLabel('Search logs').fill('ORDERS/77 ');
     await see(page, new RegExp(`^${replicas} matching lines$`));
-    expect(new Set(await page.locator('.log-replica').allTextContents()).size).toBe(replicas);
+    // The loaded lines match first. The page then loads the matches of the whole log.
+    await cluster.until(
+      'each replica has a match',
+      async () => new Set(await page.locator('.log-replica').allTextContents()).size === replicas,
+    );
     await checkScreen(page, 'logs');
   });
 

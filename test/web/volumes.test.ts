@@ -99,12 +99,16 @@ journey(
       for (const path of ['/', '/apps', '/apps/notes', '/volumes', `/nodes/${node}`]) {
         await visit(page, path);
         await see(page, 'notes needs a manual failover.');
+        await button(page, 'Fail over notes').waitFor();
+        const down = `The machine ${node} is down, which affects notes.`;
         expect(
           await page
             .getByRole('region', { name: /problem/ })
             .getByRole('heading')
             .allInnerTexts(),
-        ).toEqual(['1 problem', `The machine ${node} is down, which affects notes.`]);
+        ).toEqual(
+          path === '/' ? ['2 problems', down, 'The data of notes has no backup.'] : ['1 problem', down],
+        );
         await page.evaluate('scrollTo(0, 0)');
         const { y, height } = present(await button(page, 'Fail over notes').boundingBox(), 'it is shown');
         expect([path, y + height < phone.height, await overflowOf(page)]).toEqual([path, true, 0]);

@@ -34,11 +34,18 @@ export function Form({ verb, submit, progress = 'Working…', isSaved, children 
   const { isBusy = false, problems = [] } = state;
   const form = useRef<HTMLFormElement>(null);
   const button = useRef<HTMLButtonElement>(null);
+  const focusedBefore = useRef<Element | null>(null);
   useLayoutEffect(() => (isBusy ? holdDialog() : undefined), [isBusy]);
+  // After a failure, the user goes on typing where they were, unless a problem has taken the focus to its field.
+  useLayoutEffect(() => {
+    if (state.problems !== undefined && document.activeElement === button.current)
+      (focusedBefore.current as HTMLElement | null)?.focus();
+  }, [state]);
   // The dialog may have opened before the code of its form was loaded.
   useLayoutEffect(() => form.current?.querySelector<HTMLElement>(':read-write')?.focus(), []);
   const send = async (data: FormData): Promise<void> => {
     if (isBusy) return;
+    focusedBefore.current = document.activeElement;
     button.current?.focus(); // A disabled field would lose the focus to the page.
     setState({ isBusy: true });
     try {
