@@ -399,10 +399,11 @@ journey(
       const node = (await list<Volume>('volumes'))[0]?.status.node;
       lab.nodes.find(({ box }) => box.name === node)?.box.cut();
       const clicks = await countClicks(page, async () => {
-        await see(panel('1 problem'), `The machine ${node} is down, which affects photos.`);
+        // The other problem is the missing recovery sheet.
+        await see(panel('2 problems'), `The machine ${node} is down, which affects photos.`);
         await button(page, 'Fail over photos').waitFor();
         await see(panel('Can I lose a machine?'), /no copy of .* would be left/);
-        await see(panel('1 problem'), 'photos fails over automatically.');
+        await see(panel('2 problems'), 'photos fails over automatically.');
         await see(panel('Apps'), /^fails over$/);
         await looksRight('overview-troubled');
         await button(page, 'Fail over photos').click();
