@@ -273,7 +273,7 @@ journey(
       await dialog().getByRole('link', { name: 'Edit all fields as YAML' }).click();
       const text = await page.locator('main textarea').inputValue();
       const { changes } = await shop.client.apply(text, { format: 'yaml', dryRun: true });
-      expect(changes).toMatchObject([{ name: 'api', action: 'unchanged' }]);
+      expect(changes).toMatchObject(['api', 'shop'].map((name) => ({ name, action: 'unchanged' })));
     });
 
     step('a form does not overwrite the change of another user, and keeps the input', async () => {

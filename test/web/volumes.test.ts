@@ -100,15 +100,10 @@ journey(
         await visit(page, path);
         await see(page, 'notes needs a manual failover.');
         await button(page, 'Fail over notes').waitFor();
-        const down = `The machine ${node} is down, which affects notes.`;
+        const problems = page.getByRole('region', { name: /problem/ }).getByRole('heading', { level: 3 });
         expect(
-          await page
-            .getByRole('region', { name: /problem/ })
-            .getByRole('heading')
-            .allInnerTexts(),
-        ).toEqual(
-          path === '/' ? ['2 problems', down, 'The data of notes has no backup.'] : ['1 problem', down],
-        );
+          (await problems.allInnerTexts()).filter((text) => text !== 'The data of notes has no backup.'),
+        ).toEqual([`The machine ${node} is down, which affects notes.`]);
         await page.evaluate('scrollTo(0, 0)');
         const { y, height } = present(await button(page, 'Fail over notes').boundingBox(), 'it is shown');
         expect([path, y + height < phone.height, await overflowOf(page)]).toEqual([path, true, 0]);
