@@ -380,9 +380,13 @@ journey(
       const token = await page.getByLabel('Copy the token now').inputValue();
       await button(page, 'Done').click();
       const { page: guest } = await logIn(browser, { api: origin.api, token });
-      for (const path of ['/nodes/node-1/yaml', '/settings/motd', '/services/web/history']) {
+      for (const [path, text] of [
+        ['/nodes/node-1/yaml', 'kind: Node'],
+        ['/settings/motd', 'Used by'],
+        ['/services/web/history', 'a value that your role does not see'],
+      ] as const) {
         await visit(guest, path);
-        await guest.locator('pre').first().waitFor();
+        await expectText(text, guest.getByRole('main'));
         expect(await guest.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
       }
       for (const path of ['/settings', '/events', '/services/web/top']) {

@@ -14,7 +14,7 @@ import { mayDo } from '../actions/abilities.ts';
 import { settle } from '../actions/settle.tsx';
 import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
-import { client } from '../session/session.ts';
+import { client, may } from '../session/session.ts';
 import { Empty } from '../ui/parts.tsx';
 import { Badge, Code, Time } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
@@ -74,7 +74,13 @@ function Changes({
   if (older === undefined) return <p class="dim">The oldest kept revision.</p>;
   const differences = specDiff(older.spec, newer.spec);
   if (differences.length === 0)
-    return <p class="dim">The same spec: a restart, or a changed setting or secret.</p>;
+    return (
+      <p class="dim">
+        {may('developer')
+          ? 'The same spec: a restart, or a changed setting or secret.'
+          : 'A restart, or a change of a value that your role does not see.'}
+      </p>
+    );
   return (
     <pre class="listing">
       {differences.map(({ path, before, after }) => [
