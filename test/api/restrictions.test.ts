@@ -1,4 +1,4 @@
-// What `GET /api/restrictions` lists, and how its cost grows.
+// The list of `GET /api/restrictions`, and the growth of its cost.
 
 import { expect, test, vi } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
