@@ -10,6 +10,7 @@ import { benchChecks } from './checks.ts';
 import { benchCli } from './cli.ts';
 import { benchCost } from './cost/cost.ts';
 import { benchCrossing } from './crossing.ts';
+import { benchDaily, dailyUsage } from './daily/daily.ts';
 import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
 import { benchHomelab } from './homelab/homelab.ts';
@@ -69,6 +70,7 @@ const benches: Readonly<
     run: () => benchCost(count(5), count(64, 4), process.argv[5]),
   },
   crossing: { usage: 'crossing', run: benchCrossing },
+  daily: { usage: dailyUsage, run: () => benchDaily(process.argv.slice(3)) },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
   homelab: {

@@ -9,6 +9,8 @@ import { until } from '../../test/e2e/until.ts';
 import { diskPath, type Machine, ownAddress, shell } from './machine.ts';
 
 const registryPort = 5_000;
+export const registryAddress = `${ownAddress}:${registryPort}`;
+export const image = `${registryAddress}/public/tool:1`;
 const patienceMs = 600_000;
 
 interface App {
@@ -18,22 +20,27 @@ interface App {
   readonly home: Machine;
 }
 
-/** Serves the image of the apps, which has only BusyBox. */
-export async function openRegistry(directory: string): Promise<Registry> {
+/** The image has only BusyBox, and the file /version. Resolves with its tar file. */
+export async function packVersion(directory: string, version: number): Promise<string> {
   await shell(
-    `mkdir -p "$1/image/bin"; cd "$1/image"; cp "$(command -v busybox)" bin
-    for name in sh cat sleep httpd wget; do ln -s busybox bin/$name; done
+    `mkdir -p "$1/image/bin"; cd "$1/image"; cp "$(command -v busybox)" bin; echo ${version} > version
+    for name in sh cat sleep httpd wget; do ln -sf busybox bin/$name; done
     tar -cf ../image.tar .`,
     directory,
   );
-  const registry = await Registry.open(join(directory, 'image.tar'), {}, registryPort, ownAddress);
+  return join(directory, 'image.tar');
+}
+
+/** Serves the image of the apps. */
+export async function openRegistry(directory: string): Promise<Registry> {
+  const registry = await Registry.open(await packVersion(directory, 0), {}, registryPort, ownAddress);
   registry.asksForLogin = false;
   return registry;
 }
 
 function servicesOf({ name, port, hasDatabase }: App): object {
   const service = (directory: string, script: string): object => ({
-    image: `${ownAddress}:${registryPort}/public/tool:1`,
+    image,
     command: [
       'sh',
       '-c',

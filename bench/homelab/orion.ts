@@ -37,11 +37,31 @@ export async function installOrion(machines: readonly Machine[], build: Build): 
   }
   await Promise.all(machines.map((machine) => machine.pullPlug()));
   await Promise.all(machines.map((machine) => machine.boot()));
-  await until('the agents have connected', () =>
-    machines.every(({ name }) =>
-      machines.some((peer) => new RegExp(`"node":"${name}".*agent connected`).test(peer.logOf('peer'))),
-    ),
-  );
+  await untilReady(machines, build, []);
+}
+
+/** The apps run on. `extras`: variables and options for Node, such as `--cpu-prof`. */
+export async function restartOrion(
+  machines: readonly Machine[],
+  build: Build,
+  extras: readonly string[],
+): Promise<void> {
+  const earlierLogs = machines.map((machine) => machine.logOf('peer'));
+  for (const machine of machines) addDaemons(machine, build, extras);
+  await Promise.all(machines.flatMap((machine) => ['agent', 'peer'].map((name) => machine.restart(name))));
+  await untilReady(machines, build, earlierLogs);
+}
+
+async function untilReady(
+  machines: readonly Machine[],
+  build: Build,
+  earlierLogs: readonly string[],
+): Promise<void> {
+  const first = present(machines[0], 'there are machines');
+  await until('the agents have connected', () => {
+    const logs = machines.map((peer, at) => peer.logOf('peer').slice(earlierLogs[at]?.length)).join('\n');
+    return machines.every(({ name }) => new RegExp(`"node":"${name}".*agent connected`).test(logs));
+  });
   await until('all nodes can run containers', async () => {
     const { items } = JSON.parse(await first.run(...orionOn(first, build, 'get nodes -o json'))) as {
       items: Node[];
@@ -50,13 +70,15 @@ export async function installOrion(machines: readonly Machine[], build: Build): 
   });
 }
 
-function addDaemons(machine: Machine, { mainFile }: Build): void {
+function addDaemons(machine: Machine, { mainFile }: Build, extras: readonly string[] = []): void {
   const installed = present(readMachine(join(machine.disk, 'orion')), 'the machine is set up');
   const add = (name: string, unit: string, args: readonly string[]): void => {
     const variables = Object.entries(variablesOfUnit(join(projectRoot, 'examples/systemd', unit)));
     machine.daemons.set(name, [
       ...variables.map((pair) => pair.join('=')),
+      ...extras.filter((word) => !word.startsWith('-')),
       nodeOf(machine),
+      ...extras.filter((word) => word.startsWith('-')),
       mainFile,
       ...args,
     ]);

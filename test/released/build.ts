@@ -50,7 +50,7 @@ export interface Build {
   readonly client: () => Promise<typeof client>;
 }
 
-const buildIn = (directory: string): Build => ({
+export const buildIn = (directory: string): Build => ({
   mainFile: join(directory, 'dist/src/main.js'),
   client: async () =>
     (await import(pathToFileURL(join(directory, 'dist/src/client/index.js')).href)) as typeof client,
