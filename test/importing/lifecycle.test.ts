@@ -2,11 +2,13 @@
 
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { importLabel } from '../../src/model/import-label.ts';
 import { oldestLevel, supportedLevel } from '../../src/model/level.ts';
 import { AppWorld } from '../control/app-world.ts';
 import { DataWorld } from '../control/data-world.ts';
+import { drained } from '../control/world.ts';
 import { Lab, newState } from '../state/lab.ts';
 import { appOf } from './compose-app.ts';
 
@@ -177,6 +179,33 @@ test('a plain dependency only has to start: at first, in a rollout and after a m
   expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([2]);
   await world.pullPlug('n1');
   expect(world.where('app')).toEqual(['app-db@n2', 'app-web@n2']);
+});
+
+test('an app stops and starts in order without a tick, and a plain dependent follows the first process', async () => {
+  const world = new AppWorld();
+  const services = { db: {}, cache: after('service_started'), web: { depends_on: ['cache'] } };
+  await start(world, services);
+  const run = async (command: CommandBody): Promise<void> => {
+    world.run(command);
+    await drained();
+    while (await world.commit());
+  };
+  const report = (service: string, ...rest: ['starting' | 'exited', object]): Promise<void> =>
+    run(world.lab.reporting(world.rows(`app-${service}`)[0]!.metadata.name, ...rest));
+  const desired = (): unknown[] =>
+    Object.keys(services).map((one) => world.rows(`app-${one}`)[0]?.spec.desired);
+
+  await run({ kind: 'app.stop', name: 'app' });
+  expect(desired()).toEqual(['running', 'running', 'stopped']);
+  for (const service of ['web', 'cache']) await report(service, 'exited', { reason: 'STOPPED' });
+  expect(desired()).toEqual(['stopped', undefined, undefined]);
+  await report('db', 'exited', { reason: 'STOPPED' });
+
+  await run({ kind: 'app.start', name: 'app' });
+  await report('db', 'starting', {});
+  expect(desired()).toEqual(['running', undefined, undefined]);
+  for (const service of ['db', 'cache']) await report(service, 'starting', { pid: 7 });
+  expect(desired()).toEqual(['running', 'running', 'running']);
 });
 
 test('a dependency that cannot start holds a plain dependent back', async () => {

@@ -262,7 +262,7 @@ export class Lab {
       message?: string;
       exitCode?: number;
       ready?: boolean | undefined;
-    } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
+    } & Pick<ReplicaReport, 'data' | 'image' | 'pid' | 'preparation' | 'startedAt'> &
       Partial<Pick<ReplicaReport, 'restarts'>> &
       Pick<AssignmentReport, 'tagged' | 'site'> = {},
   ): CommandBody {

@@ -28,9 +28,11 @@ export function isCompleted(assignment: Assignment): boolean {
   return state === 'exited' && reason !== 'STOPPED' && isEnded(assignment);
 }
 
-/** Its program runs, or has run and was not stopped. */
-export const hasRun = ({ status: { state, restarts, exitCode, reason } }: Assignment): boolean =>
-  state === 'running' || (reason !== 'STOPPED' && (restarts > 0 || exitCode !== undefined));
+/** Its program runs, if only for a moment so far, or has run and was not stopped. */
+export const hasRun = ({ status: { state, pid, restarts, exitCode, reason } }: Assignment): boolean =>
+  state === 'running' ||
+  (state === 'starting' && pid !== undefined) ||
+  (reason !== 'STOPPED' && (restarts > 0 || exitCode !== undefined));
 
 /** Its agent has stopped it, as in a shutdown, and it may run again. */
 export const isInterrupted = ({ spec, status }: Assignment): boolean =>

@@ -9,7 +9,7 @@
 //     once half of them have settled, because each pass visits all nodes, however little it places.
 // K5. Planning yields after at most `controlTurnMs`, so that heartbeats do not wait for it.
 // K6. Replicas that fit no node are retried on the first change of nodes or capacity after a tick, and then
-//     once for all further changes until the next tick.
+//     once for all further changes until the next tick. Members of an app that wait for each other need no tick.
 // K7. If nothing has to change, nothing is proposed, however often all services are checked.
 // K8. Services with a higher priority are planned first, so capacity that they wait for is not given to
 //     others.
@@ -238,8 +238,11 @@ export class Control {
       }
       if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
       if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
-      if (before?.kind === 'Assignment' && after?.kind === 'Assignment' && mayEndWait(before, after))
-        this.#onNewCapacity(run);
+      const isAwaited =
+        before?.kind === 'Assignment' && after?.kind === 'Assignment' && mayEndWait(before, after);
+      const isFreed = releasesCapacity({ before, after });
+      if (before?.kind === 'Assignment' && (isAwaited || isFreed))
+        this.#onMemberChange(run, before.spec.workload.app);
       if (before?.kind === 'Node' && after?.kind === 'Node' && mayMoveReplicas(before, after)) {
         const replicas = this.#options.view.assignmentsOfNode(after.metadata.name);
         this.#enqueue(run, new Set(replicas.map(({ spec }) => spec.service)));
@@ -248,7 +251,7 @@ export class Control {
       const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
       if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
       const hadLeases = before?.kind === 'Node' && before.status.leases !== undefined;
-      if (isUsable || hadLeases || releasesCapacity({ before, after })) this.#onNewCapacity(run);
+      if (isUsable || hadLeases || isAwaited || isFreed) this.#onNewCapacity(run);
     }
   }
 
