@@ -762,6 +762,7 @@ export class Supervisor {
     unit.isCleared = live.kind !== 'stopping';
     this.#input(unit, { kind: 'exited', process, exit: { ...exit, leftOthers } });
     unit.isCleared = false;
+    this.#finishStop(unit);
   }
 
   /** How the last process of a replica ended. */
@@ -854,13 +855,17 @@ export class Supervisor {
   #pollStopping(): void {
     this.#stoppingPoll = undefined;
     for (const unit of this.#units.values()) {
-      const { phase, assigned } = unit.replica;
-      if (phase.kind !== 'stopping') continue;
-      this.#pollStoppingSoon();
-      if (!this.#runtimeOf(unit).isGone(assigned, phase.process)) continue;
-      this.#input(unit, { kind: 'exited', process: phase.process, exit: this.#exitOf(unit) });
-      this.#input(unit, { kind: 'groupGone' });
+      if (unit.replica.phase.kind === 'stopping') this.#pollStoppingSoon();
+      this.#finishStop(unit);
     }
+  }
+
+  /** Does nothing unless the replica is stopping, and none of its processes is left. */
+  #finishStop(unit: Unit): void {
+    const { phase, assigned } = unit.replica;
+    if (phase.kind !== 'stopping' || !this.#runtimeOf(unit).isGone(assigned, phase.process)) return;
+    this.#input(unit, { kind: 'exited', process: phase.process, exit: this.#exitOf(unit) });
+    this.#input(unit, { kind: 'groupGone' });
   }
 
   #lastLines(unit: Unit): string {
