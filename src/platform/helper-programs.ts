@@ -1,6 +1,7 @@
 // The programs that orion starts as processes or threads, and the modules that it preloads into services.
 // They always run from the build, even if the caller runs from source: any version of Node must be able to load them.
 
+import { existsSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -49,6 +50,9 @@ export const helperPrograms = {
 
 export type HelperProgram = keyof typeof helperPrograms;
 
+/** Those that a replica waits for at its start, and that have many modules. Each has a bundle (src/tooling/bundle-programs.ts). */
+export const bundledHelpers: readonly HelperProgram[] = ['hostPaths', 'secretOpener'];
+
 /** The commands of the package, and their files in dist/src. */
 export const binaries = { orion: 'main.js', 'git-remote-orion': 'git-remote-orion.js' } as const;
 
@@ -60,4 +64,8 @@ export const builtPath = (path: string): string => fileURLToPath(new URL(path, d
 /** The packed VS Code extension. */
 export const extensionFile = builtPath('bundle/orion.vsix');
 
-export const helperPath = (name: HelperProgram): string => builtPath(helperPrograms[name]);
+/** The copies of the build that tests patch have no bundle. */
+export function helperPath(name: HelperProgram): string {
+  const bundle = builtPath(`bundle/${name}.js`);
+  return bundledHelpers.includes(name) && existsSync(bundle) ? bundle : builtPath(helperPrograms[name]);
+}

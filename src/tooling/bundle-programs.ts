@@ -12,6 +12,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vite';
 import { stampFile } from '../platform/build.ts';
+import { bundledHelpers, helperPrograms } from '../platform/helper-programs.ts';
 import { deferPackages, slimSchemas } from './slim-packages.ts';
 
 const dist = join(import.meta.dirname, '../..');
@@ -46,6 +47,7 @@ const entries = {
   agent: join(dist, 'agent/main.js'),
   proxy: join(dist, 'src/proxy/program.js'),
   copier: join(dist, 'agent/volumes/replication/program.js'),
+  ...Object.fromEntries(bundledHelpers.map((name) => [name, join(dist, helperPrograms[name])])),
 };
 
 /**

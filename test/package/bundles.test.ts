@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { builtPath } from '../../src/platform/helper-programs.ts';
+import { builtPath, bundledHelpers, helperPath } from '../../src/platform/helper-programs.ts';
 
 /** The text of a bundle's entry and of its static imports. Throws on a cycle, in which a file may read a constant before it is set. */
 function loadedBy(name: string): string {
@@ -21,6 +21,11 @@ function loadedBy(name: string): string {
 
 test('the copier has no import cycle', () => {
   expect(() => loadedBy('copier')).not.toThrow();
+});
+
+test.each(bundledHelpers)('the helper %s runs from a bundle without the parser of manifests', (name) => {
+  expect(helperPath(name)).toBe(builtPath(`bundle/${name}.js`));
+  expect(loadedBy(name).includes('// node_modules/yaml/')).toBe(false);
 });
 
 test.each(['peer', 'agent', 'proxy'])('the %s leaves the lazy exports of node:http alone', (name) => {
