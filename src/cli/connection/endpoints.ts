@@ -17,10 +17,11 @@ export async function listItems<Name extends Collection>(
   return (await client.listAll(collection, options)).items;
 }
 
-/** One request at a time, because each parallel one would need its own TLS handshake. */
 export async function readEndpoints(client: OrionClient): Promise<Endpoints> {
-  const routes = await listItems(client, 'routes');
-  const nodes = await listItems(client, 'nodes');
-  const addresses = await listItems(client, 'addresses');
+  const [routes, nodes, addresses] = await Promise.all([
+    listItems(client, 'routes'),
+    listItems(client, 'nodes'),
+    listItems(client, 'addresses'),
+  ]);
   return new Endpoints({ routes, nodes, addresses }, isLocalAddress);
 }

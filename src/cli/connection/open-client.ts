@@ -5,6 +5,7 @@ import type { ConnectionOptions } from '../../client/connection.ts';
 import { OrionClient } from '../../client/index.ts';
 import type { Http } from '../../lib/http.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
+import { Turns } from './turns.ts';
 
 /** Loaded on demand, because most contexts have only IP addresses. */
 const lookup: LookupFunction = (host, options, callback) =>
@@ -13,8 +14,13 @@ const lookup: LookupFunction = (host, options, callback) =>
     (error: Error) => callback(error, ''),
   );
 
+const reads = new Turns();
+
 const http: Http = {
-  text: (endpoint, request) => nodeHttp.text(endpoint, { ...request, lookup }),
+  text(endpoint, request) {
+    const send = (): ReturnType<Http['text']> => nodeHttp.text(endpoint, { ...request, lookup });
+    return request.method === 'GET' && endpoint.security !== undefined ? reads.take(send) : send();
+  },
   stream: (endpoint, request) => nodeHttp.stream(endpoint, { ...request, lookup }),
 };
 
