@@ -170,7 +170,7 @@ async function bundle(name: string, entry: string): Promise<void> {
       markSchemasPure,
       keepBuiltinsLazy,
       escapeWideCharacters,
-      ...(name === 'programs' ? [] : [slimSchemas]),
+      slimSchemas,
       ...(name === 'peer' ? [deferPackages] : []),
     ],
     resolve: { preserveSymlinks: true }, // the bundle is the same wherever node_modules is

@@ -1,4 +1,4 @@
-// Runs inside the daemons' copy of zod (slim-packages.ts), and delays the initialization of each schema until its first use. An
+// Runs inside the bundles' copies of zod (slim-packages.ts), and delays the initialization of each schema until its first use. An
 // initialized schema takes about 1 kB. Most are never used: they belong to an unused feature, or are a step in a chain of methods.
 //
 // The first instance of a class is initialized immediately. Each of its own properties then becomes an accessor of the prototype, which

@@ -1,4 +1,4 @@
-// Bundler plugins that reduce the memory which third-party packages take in a daemon (bundle-programs.ts).
+// Bundler plugins that reduce the memory and the start-up time that third-party packages take (bundle-programs.ts).
 
 import type { Plugin } from 'vite';
 import { builtPath } from '../platform/helper-programs.ts';
