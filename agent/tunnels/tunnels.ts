@@ -122,8 +122,6 @@ export class Tunnels implements Lifecycle {
       handshakeTimeout: limits.tunnelOpenMs,
       maxPayload: limits.tunnelFrameBytesMax,
       perMessageDeflate: false,
-      // ws skips a mask of zeros. Masking takes most of the time of a transfer, and protects nothing inside TLS.
-      ...(credentials.current !== undefined && { generateMask: (mask: Buffer) => void mask.fill(0) }),
       headers: { [tunnelHeader]: id, ...(relay && { [relayHeader]: '1' }) },
     });
     socket.on('error', (error) => log({ error: messageOf(error) }, 'a tunnel failed'));

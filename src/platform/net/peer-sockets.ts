@@ -28,7 +28,10 @@ export function openWebSocket(
     ...(lookup !== undefined && { lookup }),
     ...(timeout !== undefined && { timeout }),
   };
-  return new WebSocket(url, { ...options, createConnection: () => connectSecurely(security, to) });
+  return new WebSocket(url, { ...options, generateMask, createConnection: () => connectSecurely(security, to) });
 }
+
+/** ws skips a mask of zeros. Masking takes much of the time of a transfer, and protects nothing inside TLS. */
+const generateMask = (mask: Buffer): void => void mask.fill(0);
 
 const finishRequest = (request: ClientRequest): void => void request.once('socket', refusingIntruders).end();
