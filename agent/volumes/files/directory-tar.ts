@@ -2,6 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { encodeName } from '../../../src/model/volumes/file-names.ts';
+import { gathered } from '../../../src/platform/tar/gathered.ts';
 import { blockBytes, encodeHeader, paddedBytes } from '../../../src/platform/tar/tar-header.ts';
 import { type Entry, isBelow, parentOf, separator } from '../copier/entry.ts';
 import { type Source, TreeSource } from './sources.ts';
@@ -9,7 +10,10 @@ import { type Source, TreeSource } from './sources.ts';
 const kinds = { file: 'file', link: 'file', directory: 'folder', symlink: 'link' } as const;
 
 /** Its entries begin with the name of the directory, or with `.` for the root. Each part is valid until the next. */
-export async function* tarOf(source: Source, directory: string): AsyncGenerator<Uint8Array> {
+export const tarOf = (source: Source, directory: string): AsyncGenerator<Uint8Array> =>
+  gathered(partsOf(source, directory));
+
+async function* partsOf(source: Source, directory: string): AsyncGenerator<Uint8Array> {
   // A plain walk finds each file just before it is read, so an earlier change does no harm.
   const entries =
     source instanceof TreeSource ? source.walk(directory) : source.subtreeWithParents(directory);

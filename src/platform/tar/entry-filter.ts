@@ -11,6 +11,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { MiB } from '../../lib/limits.ts';
 import { ByteReader } from './byte-reader.ts';
 import { decompressed } from './compression.ts';
+import { gathered } from './gathered.ts';
 import { linkFault } from './link-target.ts';
 import { nextEntry, type ReadEntry, refused } from './next-entry.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
@@ -152,11 +153,13 @@ function textFault(text: string): string | undefined {
  * `source`, which may be gzipped, for a container. The headers are written again, so its parser cannot read anything into them that the filter has not seen.
  * Throws like {@link EntryFilter.entries}, before the end marker.
  */
-export async function* filteredArchive(
+export const filteredArchive = (
   source: AsyncIterable<Uint8Array>,
   limits: ArchiveLimits,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const filter = new EntryFilter(decompressed(source, limits.bytesMax), limits, 'anywhere');
+): AsyncGenerator<Uint8Array, void, undefined> =>
+  gathered(rewritten(new EntryFilter(decompressed(source, limits.bytesMax), limits, 'anywhere')));
+
+async function* rewritten(filter: EntryFilter): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const entry of filter.entries()) {
     yield encodeHeader(entry, entry.stamp);
     yield* filter.content(entry);

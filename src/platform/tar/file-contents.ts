@@ -3,30 +3,25 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type DirectoryEntry, versionOf } from './directory-entries.ts';
+import { gathered } from './gathered.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
 import { TimeSlices } from './time-slices.ts';
 
-/** The chunk size, large enough for efficient hashing and sending. */
+/** Bytes of a file that are read at once. */
 const partBytes = 256 * 1024;
 
 /** The archive of `entries` from `offset` on. Throws `CONFLICT` when a file is no longer as listed. */
-export async function* archiveOf(
+export const archiveOf = (
   entries: readonly DirectoryEntry[],
   { offset, remedy = 'Try again.' }: { readonly offset: number; readonly remedy?: string | undefined },
-): AsyncGenerator<Uint8Array, void, undefined> {
+): AsyncGenerator<Uint8Array, void, undefined> => gathered(inSlices(partsFrom(entries, offset, remedy)));
+
+async function* inSlices(parts: Iterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   const slices = new TimeSlices();
-  let held: Uint8Array[] = [];
-  let heldBytes = 0;
-  for (const part of partsFrom(entries, offset, remedy)) {
-    held.push(part);
-    heldBytes += part.length;
+  for (const part of parts) {
+    yield part;
     if (slices.isOver) await slices.next();
-    if (heldBytes < partBytes) continue;
-    yield Buffer.concat(held);
-    held = [];
-    heldBytes = 0;
   }
-  if (heldBytes > 0) yield Buffer.concat(held);
 }
 
 /** The size of an entry's header and padded content. */
