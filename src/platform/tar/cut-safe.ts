@@ -4,6 +4,11 @@
 import { ByteReader } from './byte-reader.ts';
 import { blockBytes, decodeBlock, decodePax, paddedBytes } from './tar-header.ts';
 
+/** PIPE_BUF. A pipe takes a write of this size whole or not at all, so a signal cannot cut it between two entries. */
+const atomicBytes = 4_096;
+
+const lengthOf = (parts: readonly Buffer[]): number => parts.reduce((sum, { length }) => sum + length, 0);
+
 /**
  * `tar` is in the POSIX format of GNU tar, in which even an empty entry has the content of a pax header. The last part waits for
  * the end of `tar`. Throws its error, or MALFORMED.
@@ -20,16 +25,22 @@ export async function* cutSafe(tar: AsyncIterable<Uint8Array>): AsyncGenerator<U
     const bytes = Number(paxBytes ?? header.bytes);
     paxBytes = undefined;
     if (bytes === 0) continue;
-    yield Buffer.concat(held);
     let left = paddedBytes(bytes);
-    while (header.type !== 'x' && left > blockBytes) {
+    if (header.type === 'x') {
+      const records = await reader.take(left);
+      paxBytes = decodePax(records.subarray(0, bytes)).get('size');
+      // The headers of an entry go out together, unless a run of empty entries has made them too long.
+      if (lengthOf(held) + left + 2 * blockBytes > atomicBytes) yield Buffer.concat(held.splice(0));
+      held.push(records);
+      continue;
+    }
+    yield Buffer.concat(held);
+    while (left > blockBytes) {
       const part = await reader.next(left - blockBytes);
       left -= part.length;
       yield part;
     }
-    const rest = await reader.take(left);
-    if (header.type === 'x') paxBytes = decodePax(rest.subarray(0, bytes)).get('size');
-    held = [rest];
+    held = [await reader.take(left)];
   }
   await reader.drain();
   yield Buffer.concat([...held, Buffer.alloc(blockBytes)]);
