@@ -101,6 +101,8 @@ export const agentLimits = {
   addressLeasesMax: 2_048,
   /** Timestamps kept per log file. Beyond this, adjacent ones are merged. */
   logMarksMax: 20_000,
+  /** A chunk of a log stream ends with the line that reaches this size. */
+  logChunkBytes: 128 * KiB,
   /** Bytes of a log file read at once. */
   logReadBytes: 64 * KiB,
   /** After a program exits, output from its background processes is forwarded until they pause for this long. */

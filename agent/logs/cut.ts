@@ -36,7 +36,7 @@ export interface CutPlan {
 }
 
 interface Group {
-  readonly ranges: KeptRange[];
+  readonly ranges: { readonly from: number; to: number; isCut: boolean }[];
   bytes: number;
   lines: number;
 }
@@ -179,8 +179,9 @@ class Groups {
 function keep(group: Group, range: KeptRange): void {
   const last = group.ranges.at(-1);
   group.bytes += lengthOf(range);
-  if (last?.to !== range.from || last.isCut) group.ranges.push(range);
-  else group.ranges.splice(-1, 1, { ...range, from: last.from });
+  if (last?.to !== range.from || last.isCut) return void group.ranges.push({ ...range });
+  last.to = range.to;
+  last.isCut = range.isCut;
 }
 
 /** The start of the UTF-8 character at `offset`. */

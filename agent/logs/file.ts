@@ -80,10 +80,11 @@ export class LogFile {
     return size > 0;
   }
 
-  /** Up to `linesMax` polled lines from position `from`. `withRest` includes an unterminated last line. */
+  /** Up to `linesMax` polled lines from position `from`. The line that reaches `bytes` is the last. `withRest` includes an unterminated last line. */
   read(options: {
     readonly from: number;
     readonly linesMax: number;
+    readonly bytes?: number;
     readonly withRest: boolean;
   }): TimedLine[] {
     const from = this.#offsetOf(options.from);
@@ -93,7 +94,7 @@ export class LogFile {
       for (const line of linesOf(file, { from, to: this.#marks.end, withRest: options.withRest })) {
         const timeMs = this.#marks.timeOf(line.end) ?? 0;
         lines.push({ text: line.text, timeMs, end: this.#positionOf(line.end) });
-        if (lines.length === options.linesMax) break;
+        if (lines.length === options.linesMax || line.end - from >= (options.bytes ?? Infinity)) break;
       }
     });
     return lines;

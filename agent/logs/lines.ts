@@ -26,15 +26,20 @@ export function* linesOf(
   while (position < range.to) {
     const length = fs.readSync(file, block, 0, Math.min(block.length, range.to - position), position);
     if (length === 0) break;
+    const bytes = block.subarray(0, length);
     let start = 0;
-    for (;;) {
-      const at = block.subarray(0, length).indexOf(newline, start);
-      line.add(block.subarray(start, at === -1 ? length : at));
-      if (at === -1) break;
-      yield { text: line.text(), end: position + at + 1 };
-      line = new CutLine();
+    for (let at = bytes.indexOf(newline); at !== -1; at = bytes.indexOf(newline, start)) {
+      const end = position + at + 1;
+      if (line.length === 0 && at - start <= agentLimits.logLineBytesMax) {
+        yield { text: bytes.toString('utf8', start, at), end };
+      } else {
+        line.add(bytes.subarray(start, at));
+        yield { text: line.text(), end };
+        line = new CutLine();
+      }
       start = at + 1;
     }
+    line.add(bytes.subarray(start));
     position += length;
   }
   if (range.withRest && line.length > 0) yield { text: line.text(), end: position };

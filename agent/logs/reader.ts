@@ -58,7 +58,7 @@ export class LogReader {
     else this.#search = { end, left: tail };
   }
 
-  /** Up to `linesMax` lines. `withRest` includes an unterminated last line. */
+  /** Up to `linesMax` lines, or about `logChunkBytes`. `withRest` includes an unterminated last line. */
   next({ linesMax, withRest }: { readonly linesMax: number; readonly withRest: boolean }): ReadLines {
     if (this.#search !== undefined) {
       this.#searchBack(this.#search);
@@ -69,12 +69,13 @@ export class LogReader {
     const looksAt = this.#isWanted === undefined ? linesMax : agentLimits.logScanLines;
     const lines: TimedLine[] = [];
     const endMs = performance.now() + agentLimits.logTurnMs;
-    for (const line of this.#file.read({ from, linesMax: looksAt, withRest })) {
+    const bytes = agentLimits.logChunkBytes;
+    for (const line of this.#file.read({ from, linesMax: looksAt, bytes, withRest })) {
       if (line.end > this.#until || lines.length === linesMax) break;
       this.#position = line.end;
       this.#line += 1;
       const text = this.#mask(line.text); // R2
-      if (this.#isWanted?.(text) !== false) lines.push({ ...line, text });
+      if (this.#isWanted?.(text) !== false) lines.push({ text, timeMs: line.timeMs, end: line.end });
       if (this.#isWanted !== undefined && performance.now() > endMs) break;
     }
     const isAtEnd = this.#position === from;

@@ -1,6 +1,7 @@
 // Reads one log, or several merged, as lines in their wire format.
 
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../limits.ts';
 import type { LogReader } from './reader.ts';
 
 export type SentLine = Extract<AgentUp, { type: 'logs.chunk' }>['lines'][number];
@@ -12,6 +13,7 @@ export interface NextLines {
 }
 
 export interface LogSource {
+  /** Also ends with the line that reaches `logChunkBytes`. */
   next(linesMax: number): NextLines;
   /** The initial content has been returned. */
   readonly isCurrent: boolean;
@@ -27,6 +29,7 @@ export interface OneLogOptions {
 
 export class OneLog implements LogSource {
   readonly #options: OneLogOptions;
+  #last = { timeMs: Number.NaN, text: '' };
 
   constructor(options: OneLogOptions) {
     this.#options = options;
@@ -40,11 +43,7 @@ export class OneLog implements LogSource {
     const { index, reader } = this.#options;
     const isFollowed = this.#options.isFollowed(); // Checked before reading, so that the last lines are included.
     const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !isFollowed });
-    const lines = read.lines.map(({ text, timeMs }) => ({
-      index,
-      time: new Date(timeMs).toISOString(),
-      line: text,
-    }));
+    const lines = read.lines.map(({ text, timeMs }) => ({ index, time: this.#textOf(timeMs), line: text }));
     const { skipped } = read;
     if (skipped > 0) {
       // Dated before the next line, so a reader that resumes from its last timestamp finds its place.
@@ -55,6 +54,12 @@ export class OneLog implements LogSource {
     }
     if (!read.isAtEnd) return { lines, state: 'more' };
     return { lines, state: isFollowed ? 'waiting' : 'ended' };
+  }
+
+  /** All lines of one poll have the same time. */
+  #textOf(timeMs: number): string {
+    if (timeMs !== this.#last.timeMs) this.#last = { timeMs, text: new Date(timeMs).toISOString() };
+    return this.#last.text;
   }
 }
 
@@ -91,12 +96,13 @@ export class MergedLogs implements LogSource {
       else if (lines.length === 0) return { lines, state: 'more' };
     }
     const lines: SentLine[] = [];
-    while (lines.length < linesMax) {
+    for (let chars = 0; lines.length < linesMax && chars < agentLimits.logChunkBytes;) {
       const [first, ...others] = this.#logs;
       if (first === undefined) break;
       const timeOf = ({ lines: [line] }: typeof first): string => line?.time ?? '';
       const next = others.reduce((least, one) => (timeOf(one) < timeOf(least) ? one : least), first);
       lines.push(...next.lines.splice(0, 1));
+      chars += lines.at(-1)?.line.length ?? 0;
       if (next.lines.length === 0) break;
     }
     return { lines, state: this.#logs.length === 0 ? 'ended' : 'more' };

@@ -35,11 +35,11 @@ interface Stream {
   isBehind: boolean;
 }
 
-/** Small enough that a chunk fits in one message, even if every line has the maximum length and every byte is escaped as six. */
-const chunkLinesMax = 32;
+/** Several chunks are in flight, so the agent, the leader and the reader work at the same time. */
+const chunkLinesMax = limits.logCreditLines / 4;
 assert(
-  chunkLinesMax * agentLimits.logLineBytesMax * 6 < limits.agentMessageBytesMax,
-  'a chunk is one message',
+  (agentLimits.logChunkBytes + agentLimits.logLineBytesMax) * 6 < limits.agentMessageBytesMax / 2,
+  'a chunk is one message, even if every byte is escaped as six',
 );
 
 interface LogStreamsOptions extends ModuleHost {

@@ -102,6 +102,18 @@ test('no more lines are sent than there is credit for', async () => {
   expect(linesOf(leader, 1)).toEqual(Array.from({ length: 100 }, (_, i) => String(i)));
 });
 
+test.each([
+  { lineBytes: 100, counts: [250, 250, 100] },
+  { lineBytes: 16_000, counts: [9, 9, 2] },
+])('lines of $lineBytes bytes go in few chunks of a bounded size', async ({ lineBytes, counts }) => {
+  const { leader, dataDir } = await replica(forever);
+  const lines = counts.reduce((sum, count) => sum + count);
+  appendFileSync(join(dataDir, 'logs', 'a.log'), `${'x'.repeat(lineBytes)}\n`.repeat(lines));
+  open(leader, { tail: lines, credit: 1_000 });
+  await until('the end', () => hasEnded(leader, 1));
+  expect(chunks(leader, 1).map((chunk) => chunk.lines.length)).toEqual([...counts, 0]);
+});
+
 test('a stream that was closed is silent, and one of an unknown assignment ends with the reason', async () => {
   const { leader, dataDir } = await replica(forever);
   open(leader, { follow: true });

@@ -28,7 +28,23 @@ export interface Batch {
   readonly place?: FilePlace;
 }
 
-const secondOf = (time: string): number => Math.floor(Date.parse(time) / 1_000) || 0;
+const space = 0x20;
+const newline = 0x0a;
+/** The length of a timestamp such as `2026-12-22T12:20:47`. */
+const secondChars = 19;
+
+/** Reads the second of the timestamp at an offset. Neighbours mostly have the same one, and parsing takes most of the time. */
+function createSecondReader(): (bytes: Buffer, at: number) => number {
+  let known = '';
+  let second = 0;
+  return (bytes, at) => {
+    const start = bytes.toString('latin1', at, at + secondChars);
+    if (start !== known)
+      second = Math.floor(Date.parse(bytes.toString('latin1', at, bytes.indexOf(space, at))) / 1_000) || 0;
+    known = start;
+    return second;
+  };
+}
 
 /** Each is a frame, or a line if the container has a terminal: `2026-12-22T12:20:47.411532077Z TEXT`. */
 export const entriesOfStream = (stream: Readable, hasTerminal: boolean): AsyncGenerator<Batch> =>
@@ -36,30 +52,27 @@ export const entriesOfStream = (stream: Readable, hasTerminal: boolean): AsyncGe
 
 async function* entriesOfFrames(stream: Readable): AsyncGenerator<Batch> {
   const frames = new Frames();
-  for await (const piece of stream)
-    yield { entries: frames.push(piece as Buffer).map(({ data }) => entryOf(data)) };
+  for await (const piece of stream) yield batchOf(frames.push(piece as Buffer).map(({ data }) => data));
 }
 
-function entryOf(data: Buffer): Entry {
-  const end = data.indexOf(' ');
-  return { second: secondOf(data.toString('latin1', 0, end)), text: data.subarray(end + 1) };
+function batchOf(lines: readonly Buffer[]): Batch {
+  const secondAt = createSecondReader();
+  return {
+    entries: lines.map((line) => ({ second: secondAt(line, 0), text: line.subarray(line.indexOf(space) + 1) })),
+  };
 }
 
 /** A longer line is cut. */
 const lineCharsMax = 1_024 ** 2;
-
-const batchOf = (lines: readonly string[]): Batch => ({
-  entries: lines.map((line) => entryOf(Buffer.from(line, 'latin1'))),
-});
 
 async function* entriesOfLines(stream: Readable): AsyncGenerator<Batch> {
   let rest = '';
   for await (const piece of stream) {
     const lines = (rest + (piece as Buffer).toString('latin1')).split('\n');
     rest = (lines.pop() ?? '').slice(0, lineCharsMax);
-    yield batchOf(lines.map((line) => `${line}\n`));
+    yield batchOf(lines.map((line) => Buffer.from(`${line}\n`, 'latin1')));
   }
-  if (rest !== '') yield batchOf([rest]);
+  if (rest !== '') yield batchOf([Buffer.from(rest, 'latin1')]);
 }
 
 /** Interval for polling a file. */
@@ -117,26 +130,17 @@ async function untilChanged(path: string, end: FilePlace, signal: AbortSignal): 
   }
 }
 
-/** The length of a timestamp such as `2026-12-22T12:20:47`. */
-const secondChars = 19;
-
 /** `TIME STREAM F TEXT`: a whole line, or the end of one; with P instead of F, more of the line follows. */
 function parseLines(bytes: Buffer): readonly Entry[] {
   const entries: Entry[] = [];
-  let secondAt = 0;
-  let second = secondOf(bytes.toString('latin1', 0, bytes.indexOf(' ')));
+  const secondAt = createSecondReader();
   for (let at = 0; at < bytes.length;) {
-    const end = bytes.indexOf('\n', at) + 1;
-    const timeEnd = bytes.indexOf(' ', at);
-    const kindAt = bytes.indexOf(' ', timeEnd + 1) + 1;
+    const end = bytes.indexOf(newline, at) + 1;
+    const timeEnd = bytes.indexOf(space, at);
+    const kindAt = bytes.indexOf(space, timeEnd + 1) + 1;
     const isWhole = bytes[kindAt] === 'F'.charCodeAt(0);
     const text = bytes.subarray(kindAt + 2, isWhole ? end : end - 1);
-    // Neighbours mostly have the same second, and parsing takes most of the time.
-    if (bytes.compare(bytes, at, at + secondChars, secondAt, secondAt + secondChars) !== 0) {
-      second = secondOf(bytes.toString('latin1', at, timeEnd));
-      secondAt = at;
-    }
-    entries.push({ second, text });
+    entries.push({ second: secondAt(bytes, at), text });
     at = end;
   }
   return entries;
