@@ -43,9 +43,18 @@ export class Logs {
     this.#prune();
     this.#pruning = setInterval(() => this.#prune(), agentLimits.logPruneMs);
     this.#poller = new Poller(join(directory, 'logs'), pollMs, () => {
+      const before = this.#writtenBytes;
       const grown = [...this.#files.keys()].filter((assignmentId) => this.poll(assignmentId));
-      return onPolled() || grown.length > 0;
+      const isFlood = this.#writtenBytes - before >= agentLimits.logChunkBytes;
+      const hasReaders = onPolled();
+      // Within one period, a flood would fill the file, which is then cut before the readers get its lines.
+      if (isFlood && hasReaders) this.#poller?.hurry();
+      return hasReaders || grown.length > 0;
     });
+  }
+
+  get #writtenBytes(): number {
+    return [...this.#files.values()].reduce((sum, { end }) => sum + end, 0);
   }
 
   /** Resumes regular polls for a new reader. */

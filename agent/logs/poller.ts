@@ -6,6 +6,8 @@ import { type FSWatcher, watch } from 'node:fs';
 
 /** The pause of a quiet directory, in periods. */
 export const quietPeriods = 25;
+/** The pause after {@link Poller.hurry}. */
+const hurriedPeriods = 0.1;
 
 export class Poller {
   readonly #directory: string;
@@ -14,6 +16,7 @@ export class Poller {
   #timer: NodeJS.Timeout | undefined;
   #watcher: FSWatcher | undefined;
   #isResting = false;
+  #isHurried = false;
 
   /** `poll` returns true to be called again after one period. */
   constructor(directory: string, periodMs: number, poll: () => boolean) {
@@ -27,6 +30,11 @@ export class Poller {
   wake(): void {
     this.#unwatch();
     if (this.#isResting) this.#schedule();
+  }
+
+  /** Call it during a poll. The next one then comes within a fraction of a period. */
+  hurry(): void {
+    this.#isHurried = true;
   }
 
   close(): void {
@@ -46,7 +54,10 @@ export class Poller {
   #schedule(): void {
     clearTimeout(this.#timer);
     this.#isResting = this.#watcher !== undefined;
-    this.#timer = setTimeout(() => this.#tick(), this.#periodMs * (this.#isResting ? quietPeriods : 1));
+    const activePeriods = this.#isHurried ? hurriedPeriods : 1;
+    this.#isHurried = false;
+    const periods = this.#isResting ? quietPeriods : activePeriods;
+    this.#timer = setTimeout(() => this.#tick(), this.#periodMs * periods);
   }
 
   #watch(): void {

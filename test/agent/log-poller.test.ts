@@ -50,6 +50,17 @@ test('a reader gets every poll, but cannot wake a closed poller', () => {
   expect(pollsIn(quietPeriods)).toBe(0);
 });
 
+test('a flood is polled ten times as often, and only while it lasts', () => {
+  const { poll, poller, pollsIn } = start();
+  poll.mockImplementation(() => {
+    poller.hurry();
+    return true;
+  });
+  expect([pollsIn(1), pollsIn(1)]).toEqual([1, 10]);
+  poll.mockReturnValue(true);
+  expect(pollsIn(3)).toBe(3);
+});
+
 test('a directory that cannot be watched gets every poll', () => {
   expect(start('missing').pollsIn(10)).toBe(10);
 });
