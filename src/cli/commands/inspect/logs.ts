@@ -4,9 +4,10 @@
 //     times local, JSON lines prefixed with their level, and control characters escaped.
 
 import { Option } from 'clipanion';
+import { once } from 'node:events';
 import type { LogsOptions } from '../../../client/logs.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import { limits } from '../../../lib/limits.ts';
+import { limits, MiB } from '../../../lib/limits.ts';
 import { withZone } from '../../../lib/moment.ts';
 import type { AppMembers } from '../../../model/apps.ts';
 import { isRestartMark } from '../../../model/services/output.ts';
@@ -34,6 +35,9 @@ const tones: Readonly<Record<LogLevel, Tone | undefined>> = {
   error: 'bad',
   fatal: 'bad',
 };
+
+/** A reader such as `less` may fall so far behind before the stream waits for it. */
+const unreadBytesMax = 16 * MiB;
 
 const keptDays = limits.logPreviousMs / (24 * 3_600_000);
 const keptMiB = limits.logPreviousBytesMax / (1024 * 1024);
@@ -141,14 +145,30 @@ Exits with status 1 if the log of a replica is missing because its node is disco
 
   /** Returns whether there were lines. `width`: of the column that names their writers. */
   async #printAll(lines: AsyncIterable<Line>, width = 0): Promise<boolean> {
+    const { stdout } = this.context;
     let hasLines = false;
-    for await (const one of lines) {
-      const { source, line, skipped, missing } = one;
-      hasLines = true;
-      if (skipped === undefined && missing === undefined) this.print(`${this.#textOf(one, width)}\n`);
-      else
-        this.say(`warning: ${source === undefined ? '' : `${source}: `}${line.replace(/^\[orion\] /, '')}`); // L1
-      if (missing?.isReplaced === false) this.exitCode = exitFailed;
+    // The lines that arrive together take one write.
+    let held = '';
+    const flush = (): void => {
+      if (held !== '') this.print(held);
+      held = '';
+    };
+    try {
+      for await (const one of lines) {
+        const { source, line, skipped, missing } = one;
+        hasLines = true;
+        if (skipped === undefined && missing === undefined) {
+          if (held === '') setImmediate(flush);
+          held += `${this.#textOf(one, width)}\n`;
+        } else {
+          flush();
+          this.say(`warning: ${source === undefined ? '' : `${source}: `}${line.replace(/^\[orion\] /, '')}`); // L1
+        }
+        if (missing?.isReplaced === false) this.exitCode = exitFailed;
+        if (stdout.writableLength > unreadBytesMax) await once(stdout, 'drain');
+      }
+    } finally {
+      flush();
     }
     return hasLines;
   }
