@@ -11,6 +11,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { packDirectory, unpackArchive } from '../../../platform/tar/tar.ts';
 import { ClientCommand } from '../../orion-command.ts';
+import { TransferProgress } from '../../output/transfer-progress.ts';
 import { parseReplica, type ReplicaName } from './replica-argument.ts';
 
 interface Place extends ReplicaName {
@@ -36,13 +37,20 @@ export class CpCommand extends ClientCommand {
 
   protected override async run(): Promise<void> {
     const [from, to] = [placeIn(this.from), placeIn(this.to)];
-    if (from !== undefined && to === undefined) return this.#read(from);
-    if (to !== undefined && from === undefined) return this.#write(to);
+    const { stdout, stderr } = this.context;
+    const progress = new TransferProgress('copying', stderr, this.to === '-' ? stdout : undefined);
+    try {
+      if (from !== undefined && to === undefined) return await this.#read(from, progress);
+      if (to !== undefined && from === undefined) return await this.#write(to, progress);
+    } finally {
+      progress.stop();
+    }
     throw new OrionError('USAGE', 'one of FROM and TO is SERVICE:PATH, the other one a local path');
   }
 
-  async #read({ service, replica, path }: Place): Promise<void> {
+  async #read({ service, replica, path }: Place, progress: TransferProgress): Promise<void> {
     const tunnel = await this.client().readFiles(service, path, { replica });
+    progress.count(tunnel.output);
     if (this.to === '-') {
       return withTunnel(tunnel, pipeline(tunnel.output, this.context.stdout, { end: false }));
     }
@@ -58,13 +66,13 @@ export class CpCommand extends ClientCommand {
     await withTunnel(tunnel, unpackArchive(tunnel.output, directory, { ...bounds, as }));
   }
 
-  async #write({ service, replica, path }: Place): Promise<void> {
+  async #write({ service, replica, path }: Place, progress: TransferProgress): Promise<void> {
     const source = this.from === '-' ? undefined : await sourceAt(resolve(this.from));
     const tunnel = await this.client().writeFiles(service, path, { replica });
-    await withTunnel(tunnel, this.#send(tunnel, path, source));
+    await withTunnel(tunnel, this.#send(tunnel, path, source, progress));
   }
 
-  async #send(tunnel: Tunnel, path: string, source: Source | undefined): Promise<void> {
+  async #send(tunnel: Tunnel, path: string, source: Source | undefined, progress: TransferProgress): Promise<void> {
     let response = '';
     for await (const part of tunnel.output) {
       response = String(part);
@@ -77,7 +85,7 @@ export class CpCommand extends ClientCommand {
           'USAGE',
           `${path} is not a directory in the replica: a tar file needs a directory as its target`,
         );
-      return pipeline(this.context.stdin, tunnel.input);
+      return pipeline(progress.count(this.context.stdin), tunnel.input);
     }
     if (!isInto && !source.isDirectory && path.endsWith('/')) {
       throw new OrionError('USAGE', `the directory ${path} does not exist in the replica`);
@@ -87,7 +95,8 @@ export class CpCommand extends ClientCommand {
       isCopy: true,
       entriesMax: limits.copyEntriesMax,
     });
-    return pipeline(Readable.from(packed.read()), tunnel.input);
+    progress.totalBytes = packed.bytes;
+    return pipeline(progress.count(Readable.from(packed.read())), tunnel.input);
   }
 }
 

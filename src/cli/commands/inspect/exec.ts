@@ -1,7 +1,8 @@
 // `orion exec SERVICE[/INDEX] [-it] -- COMMAND…`: runs a program in a replica's environment.
 //
 // X1. The exit code is the program's, or 125 if it could not be run, as with `docker exec`.
-// X2. Standard output and standard error hold the program's output, byte for byte.
+// X2. Standard output and standard error hold the program's output, byte for byte. Only a terminal also shows how much
+//     has passed from or to a file.
 
 import { Option } from 'clipanion';
 import { basename } from 'node:path';
@@ -10,6 +11,7 @@ import type { Tunnel } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { ClientCommand } from '../../orion-command.ts';
+import { TransferProgress } from '../../output/transfer-progress.ts';
 import { parseReplica } from './replica-argument.ts';
 import { terminalSizeOf, withTerminal } from './terminal-session.ts';
 
@@ -69,7 +71,12 @@ export class ExecCommand extends ClientCommand {
   /** Passes the standard streams byte for byte, and returns the program's exit code (X2). */
   async #pipe(tunnel: Tunnel): Promise<number> {
     const { stdin, stdout, stderr } = this.context;
-    if (this.interactive) stdin.pipe(tunnel.input);
+    const progress = new TransferProgress('transferring', stderr, stdout);
+    progress.makeWayFor(tunnel.errorOutput);
+    if (isTerminal(stdout)) progress.makeWayFor(tunnel.output);
+    else progress.count(tunnel.output);
+    if (this.interactive && isTerminal(stdin)) progress.stop(); // The user types there.
+    if (this.interactive) progress.count(stdin).pipe(tunnel.input);
     else tunnel.input.end();
     const signalled = new Set<string>();
     const listeners = passedSignals.map((name) => {
@@ -94,6 +101,7 @@ export class ExecCommand extends ClientCommand {
       });
       return await tunnel.ended;
     } finally {
+      progress.stop();
       for (const { name, listener } of listeners) process.off(name, listener);
       stdin.unpipe(tunnel.input);
       stdin.pause();

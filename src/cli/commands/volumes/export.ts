@@ -1,6 +1,7 @@
 // `orion volume export NAME`: writes a volume to standard output as a tar file, or one of its files.
 
 import { Option } from 'clipanion';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Progress } from '../../../model/volumes/status-schema.ts';
@@ -11,6 +12,7 @@ import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { TransferProgress } from '../../output/transfer-progress.ts';
 import { findVolume } from '../../volume-argument.ts';
 import { findData } from './entries.ts';
 
@@ -42,10 +44,12 @@ export class VolumeExportCommand extends ClientCommand {
   }
 
   async #download(path: string): Promise<void> {
-    const { stdout } = this.context;
+    const { stdout, stderr } = this.context;
     if (isTerminal(stdout)) throw new OrionError('USAGE', 'redirect the content: add > FILE, or | less');
     const { name, at } = await findData(this.client(), this.word, this.at);
-    await pipeline(this.client().volume(name).download({ path, at }), stdout, { end: false });
+    const content = Readable.from(this.client().volume(name).download({ path, at }));
+    const progress = new TransferProgress('receiving', stderr, stdout);
+    await pipeline(progress.count(content), stdout, { end: false }).finally(() => progress.stop());
   }
 
   async #export(): Promise<void> {
