@@ -26,6 +26,8 @@ export interface Batch {
   readonly entries: readonly Entry[];
   /** Only for entries from a file. */
   readonly place?: FilePlace;
+  /** Only from the engine: the last entry, with its timestamp. */
+  readonly lastLine?: Buffer | undefined;
 }
 
 const space = 0x20;
@@ -59,6 +61,7 @@ function batchOf(lines: readonly Buffer[]): Batch {
   const secondAt = createSecondReader();
   return {
     entries: lines.map((line) => ({ second: secondAt(line, 0), text: line.subarray(line.indexOf(space) + 1) })),
+    lastLine: lines.at(-1),
   };
 }
 
