@@ -60,7 +60,10 @@ async function* entriesOfFrames(stream: Readable): AsyncGenerator<Batch> {
 function batchOf(lines: readonly Buffer[]): Batch {
   const secondAt = createSecondReader();
   return {
-    entries: lines.map((line) => ({ second: secondAt(line, 0), text: line.subarray(line.indexOf(space) + 1) })),
+    entries: lines.map((line) => ({
+      second: secondAt(line, 0),
+      text: line.subarray(line.indexOf(space) + 1),
+    })),
     lastLine: lines.at(-1),
   };
 }

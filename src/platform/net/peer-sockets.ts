@@ -28,7 +28,11 @@ export function openWebSocket(
     ...(lookup !== undefined && { lookup }),
     ...(timeout !== undefined && { timeout }),
   };
-  return new WebSocket(url, { ...options, generateMask, createConnection: () => connectSecurely(security, to) });
+  return new WebSocket(url, {
+    ...options,
+    generateMask,
+    createConnection: () => connectSecurely(security, to),
+  });
 }
 
 /** ws skips a mask of zeros. Masking takes much of the time of a transfer, and protects nothing inside TLS. */

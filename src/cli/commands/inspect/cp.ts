@@ -72,7 +72,12 @@ export class CpCommand extends ClientCommand {
     await withTunnel(tunnel, this.#send(tunnel, path, source, progress));
   }
 
-  async #send(tunnel: Tunnel, path: string, source: Source | undefined, progress: TransferProgress): Promise<void> {
+  async #send(
+    tunnel: Tunnel,
+    path: string,
+    source: Source | undefined,
+    progress: TransferProgress,
+  ): Promise<void> {
     let response = '';
     for await (const part of tunnel.output) {
       response = String(part);
