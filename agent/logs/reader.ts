@@ -58,8 +58,16 @@ export class LogReader {
     else this.#search = { end, left: tail };
   }
 
-  /** Up to `linesMax` lines, or about `logChunkBytes`. `withRest` includes an unterminated last line. */
-  next({ linesMax, withRest }: { readonly linesMax: number; readonly withRest: boolean }): ReadLines {
+  /** Up to `linesMax` lines, and up to the one that reaches `bytes`. `withRest` includes an unterminated last line. */
+  next({
+    linesMax,
+    bytes = Infinity,
+    withRest,
+  }: {
+    readonly linesMax: number;
+    readonly bytes?: number;
+    readonly withRest: boolean;
+  }): ReadLines {
     if (this.#search !== undefined) {
       this.#searchBack(this.#search);
       return { skipped: 0, lines: [], isAtEnd: false };
@@ -69,7 +77,6 @@ export class LogReader {
     const looksAt = this.#isWanted === undefined ? linesMax : agentLimits.logScanLines;
     const lines: TimedLine[] = [];
     const endMs = performance.now() + agentLimits.logTurnMs;
-    const bytes = agentLimits.logChunkBytes;
     for (const line of this.#file.read({ from, linesMax: looksAt, bytes, withRest })) {
       if (line.end > this.#until || lines.length === linesMax) break;
       this.#position = line.end;

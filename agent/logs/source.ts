@@ -42,7 +42,11 @@ export class OneLog implements LogSource {
   next(linesMax: number): NextLines {
     const { index, reader } = this.#options;
     const isFollowed = this.#options.isFollowed(); // Checked before reading, so that the last lines are included.
-    const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !isFollowed });
+    const read = reader.next({
+      linesMax: linesMax - (reader.isBehind ? 1 : 0),
+      bytes: agentLimits.logChunkBytes,
+      withRest: !isFollowed,
+    });
     const lines = read.lines.map(({ text, timeMs }) => ({ index, time: this.#textOf(timeMs), line: text }));
     const { skipped } = read;
     if (skipped > 0) {

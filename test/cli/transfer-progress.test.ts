@@ -39,7 +39,7 @@ test('a transfer shows its progress after two seconds, and leaves nothing behind
   const { progress, shownIn } = start();
   progress.totalBytes = 1_000;
   expect(await shownIn(1_999)).toBe('');
-  expect(await shownIn(1)).toMatch(/^copying, 500 B of .* \(50 %\)\n$/);
+  expect(await shownIn(1)).toBe('copying, 500B of 1000B (50 %)\n');
   progress.stop();
   expect(await shownIn(1_000)).toBe(erase);
 });
@@ -54,7 +54,7 @@ test('it makes way for the output of a program, until that ends a line', async (
   expect(await shownIn(250)).toBe(erase);
   output.write('\n');
   output.read();
-  expect(await shownIn(250)).toBe('copying, 500 B\n');
+  expect(await shownIn(250)).toBe('copying, 500B\n');
 });
 
 test.each([{ isTTY: false }, { output: new Socket() }])(
