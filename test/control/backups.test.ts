@@ -1,6 +1,7 @@
 // Backups in the control plane: targets, schedules, placement, the alarm, and who may change them.
 
 import { describe, expect, test } from 'vitest';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { doubtAboutNewest } from '../../src/model/volumes/backups.ts';
@@ -52,6 +53,23 @@ describe('a backup', () => {
     world.run({ kind: 'update.fail', ...about, step: 'stopping', message: 'it was given up' });
     await backups.pass(6);
     expect(backups.runs).toContain('backup data@n1');
+  });
+
+  test.each([
+    ['a user', {}, [50, 4_000, 50]],
+    ['its schedule', {}, [50, 50, 50]],
+    ['a user', { megabytesPerSecond: 5 }, [5, 5, 5]],
+  ])('that %s has begun with %j is copied at the rates %j', async (origin, spec, expected) => {
+    const backups = await BackupWorld.with({ data: spec });
+    const { world } = backups;
+    const rate = (): unknown => ordersByNode(world.facts).get('n1')?.groups[0]?.megabytesPerSecond;
+    const before = rate();
+    backups.isSlow = true;
+    const task = { kind: 'volume.startTask', name: 'data', id: 'own', task: 'backup' } as const;
+    world.run(origin === 'a user' ? task : { ...task, isScheduled: true });
+    const during = rate();
+    await backups.pass(3);
+    expect([before, during, rate()]).toEqual(expected);
   });
 
   test('runs on the owner without a copy', async () => {

@@ -17,7 +17,7 @@ export const volumeLimits = {
   /** A larger volume is exported from a copy, so that its owner needs no space for it. */
   ownExportBytesMax: 64 * 1024 ** 2,
   /** How often an export looks for the result of its copy. */
-  exportPollMs: 250,
+  exportPollMs: 50,
   /** One page of a directory, as JSON. */
   filePageBytesMax: 1024 ** 2,
   /** How long the files of a backup are read without listing the backups again. */
@@ -43,6 +43,8 @@ export const copyLimits = {
   stepsMax: 64,
   /** Deleted volumes that the leader remembers, for reports that were sent before the deletion. */
   deletedMax: 1_000,
+  /** The rate that stands for no limit. It is the highest that DRBD accepts. */
+  unlimitedMegabytesPerSecond: 4_000,
 } as const;
 
 /** The bounds of moves, restores and imports. Their time limits are in src/model/holds/deadline.ts. */

@@ -65,7 +65,11 @@ export const volumeSpecSchema = z.strictObject({
     .max(60)
     .optional()
     .describe('The longest pause of its services. A copy that needs more is given up. Default: 5.'),
-  megabytesPerSecond: z.number().min(0.1).optional().describe('Rate limit of each transfer. Default: 50.'),
+  megabytesPerSecond: z
+    .number()
+    .min(0.1)
+    .optional()
+    .describe('Rate limit of each transfer. Default: 50, and none for a move or a requested copy.'),
   failover: z
     .union([z.literal('manual'), automaticFailoverSchema])
     .optional()

@@ -19,12 +19,10 @@ import { currentMirrorOf, obstacleToImages } from '../../../model/volumes/mirror
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
+import { copyLimits } from '../limits.ts';
 import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
 import { deviceReportOn, mayHaveFormerImage, linkPhaseOn } from './mirror-facts.ts';
 import { awaitsFreshCopy } from './refresh.ts';
-
-/** The highest rate that DRBD accepts (O3). */
-const unlimitedMegabytesPerSecond = 4_000;
 
 /** The orders for the devices of a group, each with the node that gets it. */
 export const deviceOrdersOf = (
@@ -74,7 +72,9 @@ function deviceOrderFor(volume: Volume, node: string, group: VolumeGroup, facts:
   return {
     ...volumeEpoch(volume),
     owner,
-    megabytesPerSecond: hasHadData ? unlimitedMegabytesPerSecond : policyOf(spec).megabytesPerSecond,
+    megabytesPerSecond: hasHadData
+      ? copyLimits.unlimitedMegabytesPerSecond // O3
+      : policyOf(spec).megabytesPerSecond,
     ...(spec.disk !== undefined && { disk: spec.disk }),
     ...(spec.sync === true && { sizeBytes: spec.size }),
     ...(device !== undefined && {

@@ -24,6 +24,7 @@ import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import { withField } from '../../../server/state/with-field.ts';
+import { copyLimits } from '../limits.ts';
 import {
   volumeEpoch,
   hasCurrentCopy,
@@ -137,10 +138,20 @@ const groupsBeingFilled = ({ view }: VolumeFacts): readonly VolumeGroup[] =>
       : [{ node: operation.to, volumes: [volume], users: [] }];
   });
 
+/** Whether someone waits for its next copy. That then has only the rate limit which a spec sets. */
+const isAwaited = ({ status: { operation, tasks = [] } }: Volume): boolean =>
+  operation?.kind === 'move' ||
+  tasks.some(({ kind, isScheduled, isPlaced }) => kind !== 'test' && !isScheduled && !isPlaced);
+
 function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder {
   const { node: owner, volumes } = group;
   const copied = volumes.filter(isCopied);
-  const policies = (copied.length > 0 ? copied : volumes).map(({ spec }) => policyOf(spec));
+  const defaults = volumes.some(isAwaited)
+    ? { megabytesPerSecond: copyLimits.unlimitedMegabytesPerSecond }
+    : {};
+  const policies = (copied.length > 0 ? copied : volumes).map(({ spec }) =>
+    policyOf({ ...defaults, ...spec }),
+  );
   const strictest = (field: 'everySeconds' | 'pauseSeconds' | 'megabytesPerSecond'): number =>
     Math.min(...policies.map((policy) => policy[field]));
   const targets = volumes.flatMap(({ status: { operation } }) =>
