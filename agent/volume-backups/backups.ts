@@ -43,7 +43,6 @@ import {
 } from './repository.ts';
 import { type TestParts, testRestore } from './restore-test.ts';
 import { inResticSlot } from './slots.ts';
-import { dumpVersion } from './versions.ts';
 
 export interface BackupsOptions extends TestParts {
   readonly host: Pick<VolumeHost, 'layout' | 'orders' | 'withGenerations' | 'onChange'>;
@@ -123,11 +122,8 @@ export class Backups implements VolumeExtension {
     const { snapshot } = source;
     return inResticSlot('restore', work, async () => {
       const open = await this.#open(repository, work.signal);
-      const { version } = await restoreSnapshot(open, { snapshot, data }, work);
-      if (version === undefined) return;
-      // The data is worth more than its version, which is then unknown.
-      const text = await dumpVersion(open.restic, snapshot, work.signal).catch(() => undefined);
-      labelVersion(dirname(data), this.#options.host.layout.versions.add(text));
+      const version = await restoreSnapshot(open, { snapshot, data }, work);
+      if (version !== undefined) labelVersion(dirname(data), this.#options.host.layout.versions.add(version));
     });
   }
 
@@ -236,7 +232,7 @@ export class Backups implements VolumeExtension {
     const hasShrunk = runs.some(
       ({ order, outcome }) => outcome !== undefined && hasCollapsed(order.expectedBytes, outcome.sizeBytes),
     );
-    for (const { order, task, repository, outcome } of runs) {
+    for (const { order, task, repository, earlier, outcome } of runs) {
       if (outcome === undefined) continue;
       await this.#attempt(task, async ({ signal, onProgress }) => {
         // A share that was unmounted meanwhile may have uncovered an older repository.
@@ -245,7 +241,7 @@ export class Backups implements VolumeExtension {
         const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
         const retentionError = hasShrunk
           ? undefined
-          : await applyRetention(repository, latest, { ...outcome, signal }, timesOf);
+          : await applyRetention(repository, latest, { ...outcome, earlier, signal }, timesOf);
         this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
       });
     }

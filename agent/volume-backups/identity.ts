@@ -2,6 +2,8 @@
 // share or a replaced disk. The identity is the id of an empty restic repository at the target. So it works
 // for every kind of target, and a share that hangs blocks restic instead of the agent. That repository has no
 // data, so its password is no secret.
+//
+// Each use of a target reads its identity again. At a path, restic need not decrypt files that are the same as last time.
 
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -16,11 +18,16 @@ import type {
 import { within } from '../deadline.ts';
 import { absentMountPointOf, mountPointOf, ownMountPoints } from '../mounts/mount-points.ts';
 import { locate, networkTimeoutMs } from '../paths/locate.ts';
+import { readKeyFiles } from './plain-files.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 import { inResticSlot } from './slots.ts';
 
 const configSchema = z.object({ id: z.string().max(64) });
 const timeoutMessage = 'the target did not respond in time';
+const decryptedMax = 100;
+
+/** The ids that restic has found, by the content of the files from which it read them. */
+const decrypted = new Map<string, string>();
 
 async function readIdentity(restic: Restic, signal: AbortSignal, isTest = false): Promise<string> {
   let text = '';
@@ -32,6 +39,19 @@ async function readIdentity(restic: Restic, signal: AbortSignal, isTest = false)
   return configSchema.parse(JSON.parse(text)).id;
 }
 
+/** Like {@link readIdentity}, for a repository with the public password. */
+async function recognize(restic: Restic, location: string, signal: AbortSignal): Promise<string> {
+  const files = await readKeyFiles(location, signal);
+  if (files === undefined) return readIdentity(restic, signal);
+  const known = decrypted.get(files);
+  if (known !== undefined) return known;
+  const id = await readIdentity(restic, signal);
+  if (decrypted.size >= decryptedMax) decrypted.clear();
+  // Otherwise restic may have read those of a disk that was mounted meanwhile.
+  if ((await readKeyFiles(location, signal)) === files) decrypted.set(files, id);
+  return id;
+}
+
 /** Rejects unless this node sees the target that the leader means. `directory`: the agent's. */
 export async function verifyTarget(
   directory: string,
@@ -41,14 +61,14 @@ export async function verifyTarget(
   const { target, identity, credentials } = repository;
   if (identity === undefined) return;
   const restic = resticFor(directory, { location: identity.location, credentials });
-  const id = await within(signal, openMs, timeoutMessage, (limited) => readIdentity(restic, limited)).catch(
-    (cause: unknown) => {
-      if (signal.aborted) throw cause;
-      const state =
-        cause instanceof ResticFailure && cause.kind === 'missing' ? 'is missing' : 'cannot be used';
-      throw new Error(`the backup target "${target}" ${state}: ${messageOf(cause)}`, { cause });
-    },
-  );
+  const id = await within(signal, openMs, timeoutMessage, (limited) =>
+    recognize(restic, identity.location, limited),
+  ).catch((cause: unknown) => {
+    if (signal.aborted) throw cause;
+    const state =
+      cause instanceof ResticFailure && cause.kind === 'missing' ? 'is missing' : 'cannot be used';
+    throw new Error(`the backup target "${target}" ${state}: ${messageOf(cause)}`, { cause });
+  });
   if (id !== identity.id)
     throw new Error(`the backup target "${target}" is missing: ${identity.location} belongs to another one`);
 }
@@ -63,7 +83,9 @@ export async function probeTarget(
   const restic = resticFor(directory, place);
   const read = async (signal: AbortSignal): Promise<string> => {
     try {
-      return await readIdentity(restic, signal, isTest);
+      return await (isTest || place.password !== undefined
+        ? readIdentity(restic, signal, isTest)
+        : recognize(restic, place.location, signal));
     } catch (error) {
       if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
       if (isPath(place.location) && !isAccepted) await assertMeant(dirname(place.location));

@@ -3,7 +3,7 @@
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { backupsBefore, hasCollapsed } from '../../src/model/volumes/losses.ts';
-import { type SetTimes, surplusOfSets } from '../../src/model/volumes/retention.ts';
+import { type SetTimes, surplusOfBackups, surplusOfSets } from '../../src/model/volumes/retention.ts';
 import { neededByOtherSides } from '../../src/model/volumes/sides.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
@@ -15,6 +15,15 @@ const removalMs = 6 * 3_600_000;
 /** Bounds the command line. The next backup removes the rest. */
 const removedMax = 1_000;
 
+interface Made extends Pick<BackupOutcome, 'sizeBytes' | 'time'> {
+  /** The snapshots before this one. */
+  readonly earlier: readonly ListedSnapshot[] | undefined;
+  readonly signal: AbortSignal;
+}
+
+const ownIn = (snapshots: readonly ListedSnapshot[] | undefined, uid: string): readonly ListedSnapshot[] =>
+  (snapshots ?? []).filter((one) => one.uid === uid && one.isOfOtherSide !== true);
+
 /**
  * Removes the surplus backups of this volume. It removes none after the size has collapsed, and never the
  * last one before a loss. `timesOf` has the backup times of the volumes that were backed up with it. Returns
@@ -22,14 +31,18 @@ const removedMax = 1_000;
  */
 export async function applyRetention(
   repository: OpenRepository,
-  { volume, keep, expectedBytes, groupedWith = [], losses = [] }: BackupOrder,
-  { sizeBytes, time, signal }: Pick<BackupOutcome, 'sizeBytes' | 'time'> & { readonly signal: AbortSignal },
+  { volume, keep, reason, expectedBytes, groupedWith = [], losses = [] }: BackupOrder,
+  { sizeBytes, time, earlier, signal }: Made,
   timesOf: SetTimes = new Map(),
 ): Promise<string | undefined> {
   if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
+  const nowMs = Date.parse(time);
+  // Only a removal needs a new list.
+  const expected = [{ time, reason }, ...ownIn(earlier, volume.uid)];
+  if (surplusOfBackups(expected, keep, nowMs).length === 0) return undefined;
   const surplus = (snapshots: readonly ListedSnapshot[]): readonly ListedSnapshot[] => {
     const lastGood = new Set(losses.flatMap((loss) => backupsBefore(loss, snapshots)));
-    const rules = { keep, nowMs: Date.parse(time), groupedWith, timesOf };
+    const rules = { keep, nowMs, groupedWith, timesOf };
     return surplusOfSets(snapshots, rules).filter((one) => !lastGood.has(one));
   };
   return removeBackups(repository, volume.uid, surplus, signal);
@@ -46,8 +59,7 @@ export async function removeBackups(
   outer: AbortSignal,
 ): Promise<string | undefined> {
   const remove = async (signal: AbortSignal): Promise<string | undefined> => {
-    const all = (await listSnapshots(repository, signal)) ?? [];
-    const own = all.filter((one) => one.uid === uid && one.isOfOtherSide !== true);
+    const own = ownIn(await listSnapshots(repository, signal), uid);
     const surplus = choose(own);
     if (surplus.length === 0) return undefined;
     const needed = neededByOtherSides(

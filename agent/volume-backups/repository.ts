@@ -39,9 +39,10 @@ import { dataName } from '../volumes/paths.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
 import { verifyTarget } from './identity.ts';
 import { removeStaleLocks, writerFileOf } from './locks.ts';
+import { readIds } from './plain-files.ts';
 import { underEitherName } from './reserved-names.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
-import { prepareVersion, versionFileName, versionIdIn } from './versions.ts';
+import { prepareVersion, unpackedVersionIn, versionFileName, versionIdIn } from './versions.ts';
 
 const host = 'orion';
 const uidTag = 'uid:';
@@ -227,7 +228,8 @@ export async function prepareRepository(
   });
   await within(signal, stalledMs, 'the target did not respond in time', async (limited) => {
     if (snapshots === undefined) await restic(['init'], { signal: limited });
-    else if (clock.isAgreed()) await removeStaleLocks(restic, writerFile, limited); // R3
+    else if (clock.isAgreed() && (await readIds(spec.location, 'locks', limited))?.length !== 0)
+      await removeStaleLocks(restic, writerFile, limited); // R3
   });
   return snapshots;
 }
@@ -315,27 +317,28 @@ export async function writeSnapshot(
   };
 }
 
-/** Creates `data` with the files of a snapshot, and returns that snapshot. */
+/** Creates `data` with the files of a snapshot, and returns the record of its version, if it has one. */
 export async function restoreSnapshot(
   repository: OpenRepository,
   { snapshot, data }: { readonly snapshot: string; readonly data: string },
   work: Work,
-): Promise<ListedSnapshot> {
-  const { restic } = repository;
+): Promise<string | undefined> {
+  const { spec, restic } = repository;
   const { signal } = work;
-  const listed = (await listSnapshots(repository, signal))?.find((one) => one.snapshot === snapshot);
-  if (listed === undefined) throw new Error(`the backup ${snapshot} is not in its repository`);
+  const exists =
+    (await readIds(spec.location, 'snapshots', signal))?.some((id) => id.slice(0, 8) === snapshot) === true ||
+    (await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) === true;
+  if (!exists) throw new Error(`the backup ${snapshot} is not in its repository`);
   const totalBytes = await readSize(restic, [snapshot], signal);
-  await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
-  return listed;
+  return unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
 }
 
-/** Creates `data` with the files that match restic's patterns `include`, by default all. */
+/** Creates `data` with the files that match restic's patterns `include`, by default all. Returns the record of the version, if it was among them. */
 export async function unpackSnapshot(
   { restic }: OpenRepository,
   part: Readonly<{ snapshot: string; data: string; totalBytes: number; include?: readonly string[] }>,
   { signal, onProgress }: Work,
-): Promise<void> {
+): Promise<string | undefined> {
   const { snapshot, data, totalBytes, include = [] } = part;
   const options = new Set<string>();
   await restic(['restore', '--help'], {
@@ -382,6 +385,7 @@ export async function unpackSnapshot(
     if (!isDirectory(join(target, dataName))) throw new Error(`the snapshot ${snapshot} is not of a volume`);
     await removeDeviceFiles(target);
     rename(join(target, dataName), data);
+    return unpackedVersionIn(target);
   } finally {
     deadline.end();
     await removeTree(target);

@@ -47,6 +47,18 @@ export const summaryIn = (tags: readonly string[]): MemberSummary[] =>
     })
     .slice(0, modelLimits.appMembersMax);
 
+/** The record of a snapshot that was restored into `directory`. The data is worth more than its version, so this never throws. */
+export function unpackedVersionIn(directory: string): string | undefined {
+  const path = join(directory, versionFileName);
+  try {
+    const stats = fs.lstatSync(path);
+    const isRecord = stats.isFile() && stats.size <= versionLimits.recordBytesMax;
+    return isRecord ? fs.readFileSync(path, 'utf8') : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Rejects if the snapshot has no record, or one that is too large. */
 export async function dumpVersion(restic: Restic, snapshot: string, signal: AbortSignal): Promise<string> {
   const pieces: Buffer[] = [];

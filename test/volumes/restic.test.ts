@@ -23,6 +23,7 @@ import {
   writeSnapshot,
 } from '../../agent/volume-backups/repository.ts';
 import { StateUpload } from '../../agent/volume-backups/state-upload.ts';
+import { unpackedVersionIn } from '../../agent/volume-backups/versions.ts';
 import { LeaderClock } from '../../agent/volumes/clocks.ts';
 import { newestBackups, type StoredBackup } from '../../src/cli/install/state-repository.ts';
 import type { Volume } from '../../src/model/objects.ts';
@@ -115,7 +116,7 @@ class Bench {
     const repository = await this.open(order.repository);
     const earlier = await prepareRepository(repository, work.signal);
     const outcome = await writeSnapshot(repository, { order, earlier, data, time: timeOf(day) }, work);
-    const retentionError = await applyRetention(repository, order, { ...outcome, ...work });
+    const retentionError = await applyRetention(repository, order, { ...outcome, earlier, ...work });
     return { ...outcome, ...(retentionError !== undefined && { retentionError }) };
   }
 
@@ -671,6 +672,58 @@ test.skipIf(systemRestic === undefined)(
   },
   120_000,
 );
+
+test.skipIf(systemRestic === undefined)(
+  'at a path, restic runs only for what needs its key, and each use notices another disk',
+  async () => {
+    const wrapper = join(temporaryDirectory(), 'restic');
+    fs.writeFileSync(wrapper, `#!/bin/sh\necho $1 >> "$0.log"; exec ${systemRestic} "$@"\n`, { mode: 0o755 });
+    const bench = new Bench(wrapper);
+    const commandsOf = async (run: () => Promise<unknown>): Promise<string> => {
+      fs.writeFileSync(`${wrapper}.log`, '');
+      await run();
+      return fs.readFileSync(`${wrapper}.log`, 'utf8').trim().replaceAll('\n', ' ');
+    };
+    const place = { location: join(bench.directory, '_target') };
+    const { id = '' } = await probeTarget(bench.directory, place, { create: true });
+    const repository = { ...bench.repositoryWith(password), identity: { ...place, id } };
+    const data = bench.data('n1', { rows: 'rows' });
+    const { snapshot } = await bench.backUp(data, 1, { repository });
+    expect(await commandsOf(() => bench.backUp(data, 2, { repository, keep }))).toBe('snapshots backup');
+
+    const restore = async (wanted: string): Promise<unknown> =>
+      restoreSnapshot(
+        await bench.open(repository),
+        { snapshot: wanted, data: join(bench.directory, 'data') },
+        work,
+      );
+    expect(await commandsOf(() => restore(snapshot))).toBe('stats restore restore');
+    await expect(restore('0123abcd')).rejects.toThrow(/not in its repository/);
+
+    const aside = `${place.location}.aside`;
+    fs.renameSync(place.location, aside);
+    await expect(bench.open(repository)).rejects.toThrow(/is missing/);
+    await probeTarget(bench.directory, place, { create: true });
+    await expect(bench.open(repository)).rejects.toThrow(/belongs to another one/);
+    fs.renameSync(place.location, `${place.location}.other`);
+    fs.renameSync(aside, place.location);
+    expect(await commandsOf(() => bench.open(repository))).toBe('');
+    fs.rmSync(join(place.location, 'keys'), { recursive: true });
+    await expect(bench.open(repository)).rejects.toThrow(/cannot be used/);
+  },
+  120_000,
+);
+
+test('only a plain file is taken for the version of a restored snapshot', () => {
+  const [plain, linked] = [temporaryDirectory(), temporaryDirectory()];
+  fs.writeFileSync(join(plain, 'version.json'), 'record');
+  fs.symlinkSync(join(plain, 'version.json'), join(linked, 'version.json'));
+  expect([plain, linked, temporaryDirectory()].map(unpackedVersionIn)).toEqual([
+    'record',
+    undefined,
+    undefined,
+  ]);
+});
 
 test('a missing restic, and a missing directory, are errors', async () => {
   const bench = new Bench();
