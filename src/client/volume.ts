@@ -3,6 +3,7 @@
 // V1. A wait outlasts a change of leader, because tasks, operations and results are in the log. Only the restore of a path is not.
 // V2. The end of a wait, by its signal or by an outage, does not cancel the work.
 
+import { backoffMs } from '../lib/backoff.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
 import type {
@@ -78,6 +79,8 @@ type AcceptOptions = Pick<WriteOptions, 'idempotencyKey'> & { readonly epoch?: n
 export type Work = Pick<VolumeResult, 'id' | 'kind'>;
 
 const pollMs = 250;
+/** The first polls come sooner, since much work takes only a moment. */
+const polls = { baseMs: 25, maxMs: pollMs };
 const outageMsMax = 120_000;
 
 /** Methods that wait return the volume. They throw CONFLICT if the work fails, with its result as the cause, and OUTCOME_UNKNOWN if they cannot get its result. */
@@ -251,7 +254,7 @@ export class VolumeClient {
   /** Waits for a task or operation that has begun. */
   async wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
     const work = `The ${kind === 'verify' ? 'verification' : kind} of the volume "${this.#name}"`;
-    for (;;) {
+    for (let count = 0; ; count++) {
       const volume = await pollThroughOutages<Volume>(this.#connection, this.#path, work, options);
       const { results = [], tasks = [], operation } = volume.status;
       const result = results.find((one) => one.id === id);
@@ -264,7 +267,7 @@ export class VolumeClient {
           `${work} has ended, but a later one has replaced its result.`,
         );
       options.onProgress?.(volume);
-      await pause(pollMs);
+      await pause(backoffMs(count, 1, polls));
     }
   }
 
