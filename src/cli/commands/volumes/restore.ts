@@ -34,6 +34,9 @@ import type { AppVolumes } from './app-volumes.ts';
 import { findData, timeOrId } from './entries.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 
+/** After this time, the command says what it waits for. */
+const silenceMs = 2_000;
+
 export class VolumeRestoreCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'restore']];
   static override usage = {
@@ -114,8 +117,12 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const at = asks ? await this.#confirmed(wanted) : wanted;
     const mayChoose = as === undefined && !asks && isTerminal(this.context.stdin) && !this.#hasChosen;
     if (mayChoose)
-      await this.#choose([chooseEntry(name, (await this.client().volume(name).history()).entries, at)]);
+      await this.#choose([
+        chooseEntry(name, (await this.#historyOf(this.client().volume(name))).entries, at),
+      ]);
+    const onListed = this.#sayIfSlow();
     const onStart = (entry: HistoryEntry): void => {
+      onListed();
       if (!asks && as === undefined) this.#sayVersion(entry);
       this.say(`restoring ${describeEntry(entry)}`);
     };
@@ -123,11 +130,22 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const restored = await this.watch((options) =>
       this.client()
         .volume(name)
-        .restore({ at, as, ...this.#choice, onStart, ...options }),
+        .restore({ at, as, ...this.#choice, onStart, ...options })
+        .finally(onListed),
     );
     if (restored === undefined) return;
     await this.report(restored, `restored on ${restored.status.node}`);
     await this.#sayLeftBehind(group ?? [], restored);
+  }
+
+  /** A target may be far away, or asleep. The caller calls the result once the backups are listed. */
+  #sayIfSlow(): () => void {
+    const timer = setTimeout(() => this.say('listing the backups'), silenceMs).unref();
+    return () => clearTimeout(timer);
+  }
+
+  #historyOf<History>(client: { history(): Promise<History> }): Promise<History> {
+    return client.history().finally(this.#sayIfSlow());
   }
 
   /** The other volumes of a group cannot follow if their node is down. */
@@ -185,7 +203,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
   async #confirmed(at: string | undefined): Promise<string | undefined> {
     const { name } = this;
     const { usedBy, node, failover } = (await this.client().get('volumes', name)).status;
-    const { entries, warnings } = await this.client().volume(name).history();
+    const { entries, warnings } = await this.#historyOf(this.client().volume(name));
     for (const warning of warnings) this.say(`warning: ${warning}`);
     const entry = chooseEntry(name, entries, at);
     assertWhole(name, entry);
@@ -231,7 +249,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
   /** One request for each group, for exactly the moment that the user has confirmed. Throws before any if one has no moment. */
   async #requestsFor({ name, volumes }: AppVolumes): Promise<readonly AppRestoreBody[]> {
     const at = this.at === undefined ? undefined : timeOrId(this.at);
-    const history = await this.client().appVolumes(name).history();
+    const history = await this.#historyOf(this.client().appVolumes(name));
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
     for (const { metadata } of volumes.filter((one) => !history.groups.flat().includes(one.metadata.name)))
       this.say(
