@@ -42,6 +42,8 @@ export interface Ports {
   readonly lastPoll: (repository: string) => Repository['status']['poll'];
   /** Adds the reports of agents, which only the leader has, to a current row. Returns `volume` itself if there are none. */
   readonly addVolumeReports: (volume: Volume, view: View) => Volume;
+  /** Whether the newest backup of the state also serves the later backups of volumes. */
+  readonly coversLaterVolumes: (view: View) => boolean;
   /** Makes nodes confirm soon that they still have the images which they fetched for a failover. */
   readonly recheckImages: () => void;
   /** Only the leader can plan this. */

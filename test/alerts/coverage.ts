@@ -225,7 +225,7 @@ export const coverage: readonly Entry[] = [
      Repository.poll.at
      ModelUsage.day ModelUsage.daily ModelUsage.total ModelUsage.reports
      Plugin.peer Plugin.cursor
-     Backup.isNewest Backup.copies.kind Backup.copies.name Backup.copies.location Backup.copies.bytes
+     Backup.isNewest Backup.coversLaterVolumes Backup.copies.kind Backup.copies.name Backup.copies.location Backup.copies.bytes
      Upgrade.done Upgrade.current
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
      Volume.fence Volume.failoverSuspended Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes

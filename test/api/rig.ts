@@ -26,6 +26,7 @@ import { rehearsalRoutes } from '../../src/features/rehearsals/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
 import { releaseRoutes } from '../../src/features/releases/routes.ts';
 import { stateBackupRoutes } from '../../src/features/state-backups/routes.ts';
+import { coversLaterVolumes } from '../../src/features/state-backups/schedule.ts';
 import { takeoverRoutes } from '../../src/features/takeovers/routes.ts';
 import { updateRoutes } from '../../src/features/updates/routes.ts';
 import { upgradeRoutes } from '../../src/features/upgrades/routes.ts';
@@ -92,7 +93,13 @@ export function buildTestApi(options: TestApiOptions): Api {
     findImages: imageFinder(controlPlane.view, async () => undefined),
     spareBytesOf: () => undefined,
   };
-  const ports = { archives, lastPoll: () => undefined, ...volumePorts(appParts), ...appPorts(appParts) };
+  const ports = {
+    archives,
+    lastPoll: () => undefined,
+    coversLaterVolumes,
+    ...volumePorts(appParts),
+    ...appPorts(appParts),
+  };
   const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused, openStream: unused };
   return buildApi({
     routeTable,

@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { BackupFiles } from '../../src/features/state-backups/files.ts';
+import { coversLaterVolumes } from '../../src/features/state-backups/schedule.ts';
 import { BackupWorker } from '../../src/features/state-backups/worker.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { CommandBody } from '../../src/model/command.ts';
@@ -94,7 +95,8 @@ test('the state follows a backup of a volume if users have changed it, and only 
     };
     world.run({ kind: 'volume.startTask', name: 'data', id, task: 'backup' });
     world.run({ kind: 'volume.endTask', fence: world.lab.fence, id, backup });
-    await pass(0);
+    const isCovered = coversLaterVolumes(world.facts.view);
+    expect((await pass(0)) === 0).toBe(isCovered);
     return backups().map(({ spec }) => spec.reason);
   };
   expect(await backUp()).toEqual(['volumes', 'daily']);

@@ -8,6 +8,7 @@ import { openBackupFile } from './download.ts';
 import { BackupFiles } from './files.ts';
 import { stateBackupLimits } from './limits.ts';
 import { stateBackupRoutes, stateBackupSpec } from './routes.ts';
+import { coversLaterVolumes } from './schedule.ts';
 import { uploadBackup } from './upload.ts';
 import { BackupWorker } from './worker.ts';
 
@@ -47,7 +48,7 @@ export const stateBackupFeature = {
       stopping.abort();
       return worker.wake();
     });
-    return { routes: stateBackupRoutes() };
+    return { routes: stateBackupRoutes(), ports: { coversLaterVolumes } };
   },
 } satisfies Feature;
 

@@ -42,6 +42,12 @@ export function laterVolumeBackups(view: View): string | undefined {
   return later.length === 0 ? undefined : later.join();
 }
 
+/** Whether volumes were backed up after the last backup of the state, and that still has the current definitions. So none follows them. */
+export function coversLaterVolumes(view: View): boolean {
+  const [newest] = newestFirst(view.table('backup').values());
+  return laterVolumeBackups(view) !== undefined && definitionsOf(view) === newest?.spec.definitions;
+}
+
 export function beginCommand(
   peer: Pick<ControlPlane, 'view' | 'cluster'>,
   reason: Backup['spec']['reason'],

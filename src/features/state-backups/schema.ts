@@ -42,6 +42,12 @@ const backupSchema = z.strictObject({
         .enum(['running', 'complete', 'partial', 'failed'])
         .describe('`partial`: some copies are stored, and the others have failed.'),
       isNewest: z.boolean().describe('No backup was started after it.'),
+      coversLaterVolumes: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Volumes were backed up after it, but no definition has changed. So no backup follows them. Not in a watch.',
+        ),
       copies: z.array(copySchema).describe('One for each target and each voter, or for both of two peers.'),
     })
     .describe('Where it is.'),

@@ -6,7 +6,7 @@ import type { Backup } from '../../model/objects.ts';
 import { type BackupCopy, newestFirst, placeOf } from '../../model/state-backups.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { stateBackupLimits } from './limits.ts';
-import { beginCommand, isDue, laterVolumeBackups } from './schedule.ts';
+import { beginCommand, coversLaterVolumes, isDue, laterVolumeBackups } from './schedule.ts';
 
 interface WorkerOptions {
   readonly id: string;
@@ -86,9 +86,8 @@ export class BackupWorker {
     const term = peer.controlTerm();
     const later = term === undefined ? undefined : laterVolumeBackups(peer.view);
     if (term === undefined || later === undefined || later === this.#unchangedAfter) return;
-    const command = beginCommand(peer, 'volumes');
-    if (command.definitions === this.#newest()?.spec.definitions) this.#unchangedAfter = later;
-    else await peer.proposeAsLeader(term, command);
+    if (coversLaterVolumes(peer.view)) this.#unchangedAfter = later;
+    else await peer.proposeAsLeader(term, beginCommand(peer, 'volumes'));
   }
 
   async #store(backup: Backup, copy: BackupCopy): Promise<void> {

@@ -72,7 +72,13 @@ export interface ApiContext {
   /** The routes of the core call these. A feature's routes get what they need from its `start`. */
   readonly ports: Pick<
     Ports,
-    'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss' | 'planAppLoss' | 'planDataMoves'
+    | 'archives'
+    | 'lastPoll'
+    | 'addVolumeReports'
+    | 'coversLaterVolumes'
+    | 'planVolumeLoss'
+    | 'planAppLoss'
+    | 'planDataMoves'
   >;
   readonly log: Log;
   /** The TLS settings for requests to other peers; undefined in an insecure cluster. */

@@ -7,14 +7,15 @@ import type { Volume } from '../../../model/objects.ts';
 import { newestFirst } from '../../../model/state-backups.ts';
 
 const pollMs = 250;
-/** The leader starts it at once, or not at all if nothing has changed. No status tells these apart. */
+/** The leader starts it at once, or not at all if nothing has changed. A peer of 0.5.0 does not say which. */
 const beginMs = 1_000;
 const storeMs = 120_000;
 
-/** Returns why the targets of `volumes` may lack the current state. */
+/** Returns why the targets of `volumes` may lack the current state. Calls `onWait` while it is sent to them. */
 export async function awaitState(
   client: OrionClient,
   volumes: readonly Volume[],
+  onWait: () => void,
 ): Promise<string | undefined> {
   const targets = new Set(volumes.flatMap(({ status }) => status.backup?.target ?? []));
   const ends = volumes.flatMap(
@@ -27,9 +28,13 @@ export async function awaitState(
       const [newest] = newestFirst((await client.listAll('backups')).items);
       const copies =
         newest?.status.copies.filter(({ kind, name }) => kind === 'target' && targets.has(name)) ?? [];
-      const isLater = newest !== undefined && ends.every((end) => end <= newest.metadata.createdAt);
-      if (copies.some(({ state }) => state === 'pending')) quietMs = 0;
-      else if (isLater || quietMs >= beginMs) return copies.find(({ state }) => state === 'failed')?.error;
+      const isEnough =
+        newest !== undefined &&
+        (newest.status.coversLaterVolumes ?? ends.every((end) => end <= newest.metadata.createdAt));
+      if (copies.some(({ state }) => state === 'pending')) {
+        quietMs = 0;
+        onWait();
+      } else if (isEnough || quietMs >= beginMs) return copies.find(({ state }) => state === 'failed')?.error;
       else quietMs += pollMs;
       await sleep(pollMs);
     }

@@ -127,7 +127,7 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
   protected override async runOnVolume(): Promise<void> {
     await this.follow(async (options) => {
       const volume = await this.client().volume(this.name).backup(options);
-      await this.#awaitState([volume]);
+      await this.#awaitState([volume], options);
       return volume;
     }, backedUp);
   }
@@ -139,7 +139,7 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
     const client = this.client().appVolumes(app.name);
     const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
       const volumes = await client.backup({ ...options, onStart });
-      await this.#awaitState(volumes);
+      await this.#awaitState(volumes, options);
       return volumes;
     };
     await this.followApp(app, work, backedUp);
@@ -147,8 +147,11 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
     this.sayLeftOut(app, 'is not backed up');
   }
 
-  async #awaitState(volumes: readonly Volume[]): Promise<void> {
-    const problem = await awaitState(this.client(), volumes);
+  async #awaitState(volumes: readonly Volume[], { onProgress }: WaitOptions): Promise<void> {
+    const progress = { activity: "backing up the cluster's state" };
+    const problem = await awaitState(this.client(), volumes, () => {
+      for (const volume of volumes) onProgress?.({ ...volume, status: { ...volume.status, progress } });
+    });
     if (problem !== undefined)
       this.say(printable(`warning: the target lacks the last backup of the cluster's state: ${problem}`));
   }

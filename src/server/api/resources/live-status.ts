@@ -1,9 +1,10 @@
 // Reads of volumes and repositories include what only the leader's memory has, so followers forward them.
 // Any peer adds to a backup target whether the recovery sheet is current, which takes secrets that not every role may list.
+// Likewise, it adds to the newest backup of the state whether that is enough for the later backups of volumes.
 
 import type { FastifyRequest } from 'fastify';
 import { type TableName, tableOf } from '../../../model/kinds.ts';
-import type { BackupTarget } from '../../../model/objects.ts';
+import type { Backup, BackupTarget } from '../../../model/objects.ts';
 import { sheetProblem } from '../../../model/volumes/recovery-sheet.ts';
 import type { ObjectRow } from '../../state/row.ts';
 import type { View } from '../../state/view.ts';
@@ -27,7 +28,9 @@ export function withLive(context: ApiContext, request: FastifyRequest, row: Obje
   const live =
     row.kind === 'BackupTarget'
       ? withSheetProblem(row, context.unredactedView)
-      : withReports(context, request, row);
+      : row.kind === 'Backup'
+        ? withCoverage(row, context)
+        : withReports(context, request, row);
   // The ETag is the version of the row, which does not change with the live status.
   if (live !== row) delete request.headers['if-none-match'];
   return live;
@@ -45,6 +48,13 @@ function withReports(
   return row.kind === 'Volume'
     ? ports.addVolumeReports(row, view)
     : { ...row, status: { ...row.status, poll: ports.lastPoll(name) } };
+}
+
+function withCoverage(backup: Backup, { unredactedView: view, ports }: ApiContext): Backup {
+  const isCurrent = backup.status.isNewest && backup === view.table('backup').get(backup.metadata.name);
+  return isCurrent && ports.coversLaterVolumes(view)
+    ? { ...backup, status: { ...backup.status, coversLaterVolumes: true } }
+    : backup;
 }
 
 function withSheetProblem(target: BackupTarget, view: View): BackupTarget {
