@@ -3,6 +3,8 @@
 // L1. The engine streams output while the container runs. After it exits, one more request completes the log.
 // L2. The engine's buffer is bounded (container-body.ts). If a container exceeds it while no agent runs, the oldest output is
 //     lost.
+// L3. Docker decodes its whole buffer to find a second, which would delay each stop and restart. It finds the last entries at once,
+//     and those usually show that nothing is missing.
 
 import { statSync } from 'node:fs';
 import { unrefClock } from '../../../src/lib/clock.ts';
@@ -13,6 +15,8 @@ import { type LogPosition, LogPositionFile } from './log-position.ts';
 
 /** Interval between attempts to reach the engine. */
 const retryMs = 500;
+/** L3. More than one, since the entries of the two streams may be slightly out of order. */
+const tailEntries = 16;
 
 export interface LogCopyOptions {
   readonly engine: Engine;
@@ -31,6 +35,8 @@ export class LogCopy {
   readonly #file: LogPositionFile;
   readonly #following = new AbortController();
   #followed: Promise<void> = Promise.resolve();
+  /** The last entry that was taken from the engine, with its timestamp. */
+  #lastLine: Buffer | undefined;
 
   constructor(options: LogCopyOptions) {
     this.#options = options;
@@ -53,7 +59,8 @@ export class LogCopy {
   async complete(): Promise<void> {
     this.#following.abort();
     await this.#followed;
-    await this.#read(false);
+    const { second } = this.#file.read(this.#options.logFile).position;
+    if (await mayHaveMore(this.#options, second, this.#lastLine)) await this.#read(false);
   }
 
   async #follow(onEnd: () => void): Promise<void> {
@@ -79,8 +86,7 @@ export class LogCopy {
     const { engine, container, logPath, hasTerminal } = this.#options;
     const { signal } = this.#following;
     if (logPath !== undefined) return entriesOfFile(logPath, place, follow ? signal : undefined);
-    const query = `stdout=1&stderr=1&timestamps=1&since=${second}${follow ? '&follow=1' : ''}`;
-    const path = `/containers/${container}/logs?${query}`;
+    const path = `${logsSince(container, second)}${follow ? '&follow=1' : ''}`;
     const stream = await engine.open({ path, isBackground: follow, ...(follow && { signal }) });
     return entriesOfStream(stream, hasTerminal);
   }
@@ -90,7 +96,7 @@ export class LogCopy {
     let position = start;
     let known = this.#options.logPath === undefined ? start.entries : 0;
     let coming = arrived;
-    for await (const { entries: all, place } of source) {
+    for await (const { entries: all, place, lastLine } of source) {
       const entries = all.filter(({ second }) => !(known > 0 && second === start.second && known-- > 0));
       if (entries.length === 0) continue;
       const taken = this.#file.read(this.#options.logFile).position;
@@ -102,23 +108,41 @@ export class LogCopy {
         coming = Math.max(0, coming - data.length);
       }
       position = next;
+      this.#lastLine = lastLine && Buffer.from(lastLine); // A copy, which frees the rest of its batch.
     }
   }
 }
 
+type Source = Omit<LogCopyOptions, 'logFile' | 'positionFile'>;
+
+const logsSince = (container: string, second: number): string =>
+  `/containers/${container}/logs?stdout=1&stderr=1&timestamps=1&since=${second}`;
+
+/**
+ * L3. False if a container that does not run has written nothing from `second` on, or nothing after `lastLine`. Only Docker gives each
+ * line a timestamp of its own, which the parts of a long one share.
+ */
+async function mayHaveMore(source: Source, second: number, lastLine?: Buffer): Promise<boolean> {
+  const { engine, container, logPath, hasTerminal } = source;
+  if (logPath !== undefined || (await engine.isPodman())) return true;
+  const stream = await engine.open({ path: `${logsSince(container, second)}&tail=${tailEntries}` });
+  const known = lastLine?.toString('latin1').endsWith('\n') === true ? lastLine : undefined;
+  let isNew = false;
+  for await (const { entries, lastLine: last } of entriesOfStream(stream, hasTerminal))
+    if (entries.length > 0) isNew = known === undefined || last?.equals(known) !== true;
+  return isNew;
+}
+
 /** Where the output of a container that does not run ends, so that a restart copies only what is new. */
-export async function endOfOutput({
-  engine,
-  container,
-  logPath,
-  hasTerminal,
-}: Omit<LogCopyOptions, 'logFile' | 'positionFile'>): Promise<LogPosition> {
+export async function endOfOutput(source: Source): Promise<LogPosition> {
+  const { engine, container, logPath, hasTerminal } = source;
   let position: LogPosition = { second: Math.floor(Date.now() / 1_000), entries: 0, total: 0 };
   if (logPath !== undefined) {
     const { ino: inode, size: offset } = statSync(logPath);
     return { ...position, place: { inode, offset } };
   }
-  const path = `/containers/${container}/logs?stdout=1&stderr=1&timestamps=1&since=${position.second}`;
+  if (!(await mayHaveMore(source, position.second))) return position;
+  const path = logsSince(container, position.second);
   for await (const { entries } of entriesOfStream(await engine.open({ path }), hasTerminal))
     position = entries.reduce(positionAfter, position);
   return position;
