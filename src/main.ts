@@ -4,10 +4,11 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { loadBundle } from './cli/bundle-loader.ts';
 import type * as programs from './programs.ts';
 
-const bundle = new URL('../bundle/programs.js', import.meta.url);
+const bundle = fileURLToPath(new URL('../bundle/programs.cjs', import.meta.url));
 const { main } = existsSync(bundle)
-  ? ((await import(bundle.href)) as typeof programs)
+  ? (loadBundle(bundle) as typeof programs)
   : await import('./programs.ts');
 await main(fileURLToPath(import.meta.url));

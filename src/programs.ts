@@ -1,7 +1,6 @@
 // Connects the command line to the programs that it can run. They are imported lazily, so that `orion get`
 // starts without loading a server.
 
-import { useCompileCache } from './cli/compile-cache.ts';
 import { exitFailed, exitOk } from './cli/exit.ts';
 import { run } from './cli/run.ts';
 import type * as watchdog from './platform/process/watchdog.ts';
@@ -14,9 +13,7 @@ export async function main(mainFile: string): Promise<void> {
   process.stdout.on('error', endWithoutOutput);
   process.stderr.on('error', () => undefined); // A closed standard error must not stop the command.
 
-  const args = process.argv.slice(2);
-  useCompileCache(args, process.env);
-  const exitCode = await run(args, {
+  const exitCode = await run(process.argv.slice(2), {
     env: process.env,
     stdin: process.stdin,
     stdout: process.stdout,

@@ -5,12 +5,14 @@
 //     it.
 // P2. Code is not minified, and a comment names the file of each part: stack traces stay readable.
 // P3. Each daemon is a bundle of its own, so that it holds only the code and schemas that it uses. It shares no module with the CLI that
-//     starts it, except `sharedFiles`.
+//     starts it, except `sharedModules`.
+// P4. The CLI's own bundle is CommonJS, for src/cli/bundle-loader.ts.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vite';
+import { sharedModules } from '../cli/bundle-loader.ts';
 import { stampFile } from '../platform/build.ts';
 import { bundledHelpers, helperPrograms } from '../platform/helper-programs.ts';
 import { deferPackages, slimSchemas } from './slim-packages.ts';
@@ -37,8 +39,6 @@ const unbundled = [
   'undici',
   'utf-8-validate',
 ];
-/** Tests change the limits before the program starts, and the CLI recognizes a daemon's errors by their class. */
-const sharedFiles = ['src/lib/limits.js', 'src/lib/errors.js'].map((file) => join(dist, file));
 
 /** P3. The entry of each bundle, by its name. */
 const entries = {
@@ -139,6 +139,12 @@ const keepBuiltinsLazy: Plugin = {
     ),
 };
 
+/** P4 */
+const importThroughLoader: Plugin = {
+  name: 'loader-imports',
+  renderChunk: (code) => code.replaceAll(/(?<![\w$.#])import\((?="[\w./:@-]+"\))/g, 'importModule('),
+};
+
 /** V8 keeps the text of a module, and needs two bytes for each character of it if a single one is not Latin-1. */
 const escapeWideCharacters: Plugin = {
   name: 'one-byte',
@@ -156,9 +162,11 @@ const escapeWideCharacters: Plugin = {
 async function bundle(name: string, entry: string): Promise<void> {
   const others = Object.entries(entries).filter(([other]) => other !== name);
   const paths: Record<string, string> = Object.fromEntries([
-    ...sharedFiles.map((file) => [file, relative(outDir, file)]),
+    ...[...sharedModules.keys()].map((path) => [join(outDir, path), path]),
     ...others.map(([other, file]) => [file, `./${other}.js`]),
   ]);
+  const isCli = name === 'programs';
+  const extension = isCli ? 'cjs' : 'js';
   const { build } = await import('vite');
   await build({
     root,
@@ -168,7 +176,7 @@ async function bundle(name: string, entry: string): Promise<void> {
     plugins: [
       keepPlaces,
       markSchemasPure,
-      keepBuiltinsLazy,
+      isCli ? importThroughLoader : keepBuiltinsLazy,
       escapeWideCharacters,
       slimSchemas,
       ...(name === 'peer' ? [deferPackages] : []),
@@ -182,17 +190,18 @@ async function bundle(name: string, entry: string): Promise<void> {
       minify: false,
       target: 'es2023',
       reportCompressedSize: false,
-      license: { fileName: name === 'programs' ? 'licenses.txt' : `licenses-${name}.txt` },
+      license: { fileName: isCli ? 'licenses.txt' : `licenses-${name}.txt` },
       rolldownOptions: {
         external: Object.keys(paths),
         makeAbsoluteExternalsRelative: false,
         output: {
-          entryFileNames: `${name}.js`,
-          chunkFileNames: '[name]-[hash].js',
-          ...(name === 'programs' && { codeSplitting: { groups: commandGroups } }),
+          format: isCli ? 'cjs' : 'es',
+          strict: true,
+          entryFileNames: `${name}.${extension}`,
+          chunkFileNames: `[name]-[hash].${extension}`,
+          codeSplitting: { groups: isCli ? commandGroups : daemonGroups },
           comments: false,
           paths,
-          ...(name !== 'programs' && { codeSplitting: { groups: daemonGroups } }),
         },
       },
     },

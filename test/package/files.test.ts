@@ -19,7 +19,7 @@ test('the package holds the program and its documentation, but no tests and no b
       'README.md',
       'docs/operations/runbook.md',
       'dist/agent/main.js',
-      'dist/bundle/programs.js',
+      'dist/bundle/programs.cjs',
       'dist/bundle/help.txt',
       'dist/bundle/licenses.txt',
       'dist/bundle/orion.vsix',

@@ -19,6 +19,7 @@ import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
 import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { versionIdSchema } from '../../../src/model/volumes/version-schema.ts';
+import { countGarbage } from '../../../src/platform/process/buffer-garbage.ts';
 import { keptRecordSchema } from '../layout.ts';
 import { FrameBuffer, FrameParser } from './frames.ts';
 import { copierLimits } from './limits.ts';
@@ -203,10 +204,15 @@ export class Channel {
       if (body === undefined) {
         const chunk = await this.#await(this.#chunks.next(), copierLimits.silenceMs);
         if (chunk.done === true) this.close();
-        else this.#parser.push(chunk.value);
+        else this.#take(chunk.value);
       } else if (body[0] === tags.data) return body.subarray(1);
       else if (body[0] !== tags.ping) return parse(body.toString('utf8', 1));
     }
+  }
+
+  #take(chunk: Buffer): void {
+    this.#parser.push(chunk);
+    countGarbage(chunk.length);
   }
 
   #await<T>(pending: Promise<T>, maxMs: number): Promise<T> {

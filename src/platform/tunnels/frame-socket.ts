@@ -10,6 +10,7 @@ import {
   type TunnelFrame,
   type TunnelFrameKind,
 } from '../../protocol/agent/tunnel-frames.ts';
+import { countGarbage } from '../process/buffer-garbage.ts';
 import { noticeEnd } from './joining.ts';
 
 export interface FrameHandler {
@@ -33,6 +34,7 @@ export class FrameSocket {
     this.#socket = socket;
     noticeEnd(socket);
     socket.on('message', (data: Buffer, isBinary: boolean) => {
+      countGarbage(data.length);
       const frame = isBinary ? decodeFrame(data) : undefined;
       if (frame === undefined) return socket.terminate();
       try {
@@ -48,6 +50,7 @@ export class FrameSocket {
   /** Resolves once the frame is sent or dropped. */
   async send(kind: TunnelFrameKind, data: Uint8Array | string = ''): Promise<void> {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+    countGarbage(bytes.length);
     for (let at = 0; at === 0 || at < bytes.length; at += dataBytesMax) {
       this.#sending += 1;
       await new Promise<void>((resolve) => {

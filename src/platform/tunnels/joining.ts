@@ -2,10 +2,12 @@
 
 import type { WebSocket } from 'ws';
 import { limits } from '../../lib/limits.ts';
+import { countGarbage } from '../process/buffer-garbage.ts';
 
 /** At most about `waitingBytes` wait for `to`. */
 export function passMessages(from: WebSocket, to: WebSocket, waitingBytes: number): void {
   from.on('message', (data: Buffer, binary) => {
+    countGarbage(data.length);
     if (to.readyState !== to.OPEN) return; // Keep draining `from` until it closes.
     to.send(data, { binary }, () => {
       if (to.bufferedAmount < waitingBytes && from.isPaused) from.resume();
