@@ -28,7 +28,7 @@ import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { rename, syncDirectory } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
-import { entriesIn } from './directories.ts';
+import { entriesIn, isEmpty, unlessUnreadable } from './directories.ts';
 import { changedName, dataName, markerName, partName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
@@ -164,6 +164,8 @@ export class VolumeLayout {
     try {
       return await work(directory);
     } finally {
+      // Its content has often been moved into place, and then needs no process for its removal.
+      unlessUnreadable(() => isEmpty(directory) && fs.rmdirSync(directory));
       await removeTree(directory);
     }
   }

@@ -3,7 +3,8 @@
 // P1. A check runs when a container starts or ends, and periodically while one is on a bridge. A Docker that orion has used is checked
 //     without containers, too, because its next build or start needs the rules.
 // P2. A repair comes before the probes, so a flush of the firewall changes no status.
-// P3. A probe from within an app needs a process. It runs only after the firewall or the app has changed, and while it fails.
+// P3. A probe from within an app needs a process. It runs only after the firewall has changed or the app has got a container, and
+//     while it fails.
 // P4. A fault must be seen in two checks in a row. A check that cannot run changes nothing.
 
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -33,8 +34,8 @@ export class DataPaths implements Lifecycle {
   readonly #repair: FirewallRepair | undefined;
   readonly #bridges: Bridges;
   #listed: { readonly pids: string; readonly ports: readonly BridgePort[] } = { pids: '', ports: [] };
-  /** P3: the groups of containers that have passed under these filters. */
-  #passed = { filters: '', groups: new Set<string>() };
+  /** P3: the containers that have passed under these filters. */
+  #passed = { filters: '', containers: new Set<string>() };
   /** P4: the containers that had a fault in the last check. */
   #suspects: ReadonlySet<string> = new Set();
   #isDocker = false;
@@ -125,22 +126,19 @@ export class DataPaths implements Lifecycle {
 
   /** Returns the faults by network. */
   async #probeApps(replicas: readonly Bridged[], filters: string): Promise<ReadonlyMap<string, string>> {
-    const passed = filters === this.#passed.filters ? this.#passed.groups : undefined;
-    const groups = new Set<string>();
+    const passed = filters === this.#passed.filters ? this.#passed.containers : undefined;
+    const containers = new Set<string>();
     const faults = new Map<string, string>();
     const probe = async (network: string): Promise<void> => {
       const members = replicas.filter((one) => one.network === network && !mayFilter(one));
-      const group = members
-        .map(({ container }) => container)
-        .toSorted()
-        .join();
-      const fault = passed?.has(group) === true ? undefined : await probeFromWithin(members, !this.#isDocker); // P3
-      if (fault === undefined) groups.add(group);
+      const isKnown = members.every(({ container }) => passed?.has(container));
+      const fault = isKnown ? undefined : await probeFromWithin(members, !this.#isDocker); // P3
+      if (fault === undefined) for (const { container } of members) containers.add(container);
       else faults.set(network, fault);
     };
     const networks = [...new Set(replicas.map((one) => one.network).filter(isAppNetwork))];
     while (networks.length > 0) await Promise.all(networks.splice(0, agentLimits.appProbesMax).map(probe));
-    this.#passed = { filters, groups };
+    this.#passed = { filters, containers };
     return faults;
   }
 

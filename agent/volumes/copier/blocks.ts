@@ -31,7 +31,7 @@ export const blockCountOf = (size: number): number => Math.ceil(size / blockByte
 export const hashAt = (hashes: Buffer, block: number): Buffer =>
   block * hashBytes < hashes.length ? hashes.subarray(block * hashBytes, (block + 1) * hashBytes) : zeroHash;
 
-interface Block {
+export interface Block {
   readonly block: number;
   readonly data: Buffer;
   readonly hash: Buffer;

@@ -10,7 +10,7 @@
 //     that lack it fail. It is sent only if no holder can have the intact one.
 
 import * as fs from 'node:fs';
-import { blockCountOf, hashAt, hashBytes, Hasher, unreadableHash, zeroHash } from './blocks.ts';
+import { type Block, blockCountOf, hashAt, hashBytes, Hasher, unreadableHash, zeroHash } from './blocks.ts';
 import { assertCopyable } from './changes.ts';
 import { Differ, type Target } from './differ.ts';
 import { type Entry, isUnread, noBytes, quotePath } from './entry.ts';
@@ -91,13 +91,15 @@ async function sendEntry(entry: Entry, input: PassInput, behind: readonly Differ
     if (opened.length === 0 && 'open' in input) opened.push(input.open(entry));
     return opened[0];
   };
-  const firstHash = (): Buffer =>
-    isUnread(entry) ? hasher.readBlock(open(), entry.size, 0).hash : hashAt(entry.hashes, 0);
+  let first: Block | undefined;
+  const blockAt = (block: number): Block =>
+    block === 0 ? (first ??= hasher.readBlock(open(), entry.size, 0)) : hasher.readBlock(open(), entry.size, block);
+  const firstHash = (): Buffer => (isUnread(entry) ? blockAt(0).hash : hashAt(entry.hashes, 0));
   try {
     for (const differ of behind) await differ.begin(entry, firstHash, work);
     if (!isUnread(entry) && !differs.some((differ) => differ.lacksDataOf(entry))) return;
     if ('read' in input) await sendLacking(entry, input.read, run);
-    else entry.hashes = await readFile(entry, open(), run);
+    else entry.hashes = await readFile(entry, open(), blockAt, run);
   } finally {
     if (opened[0] !== undefined) fs.closeSync(opened[0]);
   }
@@ -119,10 +121,12 @@ async function sendLacking(entry: Entry, read: ReadBlock, { differs, pageSums, w
 async function readFile(
   entry: Entry,
   file: number | undefined,
+  blockAt: (block: number) => Block,
   { hasher, differs, work, rot, pageSums, allowsUnreadable = false }: Run,
 ): Promise<Buffer> {
   const hashes = Buffer.allocUnsafe(blockCountOf(entry.size) * hashBytes);
-  for (const { block, data, hash: found } of hasher.read(file, entry.size)) {
+  for (let block = 0; block < blockCountOf(entry.size); block++) {
+    const { data, hash: found } = blockAt(block);
     const known = isUnread(entry) ? found : hashAt(entry.hashes, block);
     const isRotten = rot !== undefined && !found.equals(known) && isUntouched(file, entry);
     if (found === unreadableHash && !isRotten && !allowsUnreadable) throw unreadable(entry);

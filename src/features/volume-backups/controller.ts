@@ -3,7 +3,7 @@
 // resulting tasks into orders for the agents. It keeps no state that a new leader would miss.
 //
 // C1. A backup has the data of a moment after its request. So the owner first makes a copy, and a holder backs that up. Without a
-//     holder, or if the copy fails, the owner backs up a local generation.
+//     holder, or if the copy fails, the owner backs up a local generation. No copy is made for it if it is the first choice anyway.
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
 // C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
 // C4. A backup goes to the first of the holders and the owner that sees its target, or fails. For backups that are placed
@@ -32,7 +32,7 @@ import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import { same } from '../../server/state/same.ts';
-import { hasCurrentCopy, isCopied, isDown, isServed } from '../volumes/control/copies.ts';
+import { backsUpOnOwner, hasCurrentCopy, isCopied, isDown, isServed } from '../volumes/control/copies.ts';
 import { groupsIn } from '../volumes/control/groups.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { backupLimits } from './limits.ts';
@@ -155,7 +155,7 @@ export class BackupController extends LeaderLoop {
 
   /** Places the waiting backups of a group together, on a holder with a fresh copy or else on the owner (C1, C2). */
   #placement(group: VolumeGroup, term: number): CommandBody[] {
-    const { states, wallMs } = this.#options;
+    const { view, states, wallMs } = this.#options;
     const first = group.volumes.filter((one) => hasTask(one, 'backup') && !hasOnlyFailed(one)); // C6
     const waiting = (first.length > 0 ? first : group.volumes).flatMap((volume) => {
       const task = volume.status.tasks?.find(({ kind, isPlaced }) => kind === 'backup' && isPlaced !== true);
@@ -172,7 +172,8 @@ export class BackupController extends LeaderLoop {
           !isCopied(volume) || Math.abs(wallMs() - Date.parse(task.since)) > backupLimits.copyMs,
       );
     const usable = hasFailed ? [] : holders;
-    if (usable.length > 0 && copies.includes(undefined)) return [];
+    const isCopyDue = usable.length > 0 && copies.includes(undefined);
+    if (isCopyDue && !backsUpOnOwner(group, view)) return [];
     const candidates = [...usable, group.node];
     const entrusted = waiting.reduce<readonly string[]>(
       (left, { volume }) => this.#nodesFor(volume, left),
@@ -187,6 +188,7 @@ export class BackupController extends LeaderLoop {
     }));
     if (found.some(({ search }) => search === 'running')) return [];
     return nodes.flatMap((node) => {
+      if (isCopyDue && node !== group.node) return []; // C1
       const ids = found.flatMap(({ id, search }) =>
         typeof search === 'object' && 'node' in search && search.node === node ? id : [],
       );

@@ -14,8 +14,8 @@ export const volumeLimits = {
   epochsSkippedAfterRestore: 1_000,
   /** The wait for an agent to report that kept data is gone. */
   forgetMs: 10_000,
-  /** A larger volume is exported from a copy, so that its owner needs no space for it. */
-  ownExportBytesMax: 64 * 1024 ** 2,
+  /** A larger volume is exported from a holder's copy, which takes less time and space than a new one on its owner. */
+  ownExportBytesMax: 4 * 1024 ** 2,
   /** How often an export looks for the result of its copy. */
   exportPollMs: 50,
   /** One page of a directory, as JSON. */

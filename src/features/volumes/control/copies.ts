@@ -99,3 +99,18 @@ export const isDiscarding = (group: VolumeGroup, node: string, states: VolumeSta
 /** Ranks a node by its advantages, of which each outweighs all later ones. */
 export const scoreByPriority = (advantages: readonly boolean[]): number =>
   advantages.reduce((sum, one) => sum * 2 + Number(one), 0);
+
+/**
+ * Whether the owner is the first choice for all backups of the group that are due, so that they need no copy: only it has their target, or only
+ * it is trusted with the secrets of the default one.
+ */
+export function backsUpOnOwner(group: VolumeGroup, view: View): boolean {
+  const { node: owner, volumes } = group;
+  const isOnlyTrusted = mayEntrust(view, owner) && !holdersOf(group).some((node) => mayEntrust(view, node));
+  return volumes.every(({ spec: { backup }, status: { tasks = [] } }) => {
+    if (backup === undefined || tasks.every(({ kind }) => kind !== 'backup')) return true;
+    const { identity, missingOn = [] } = view.table('backupTarget').get(backup.to)?.status ?? {};
+    if (identity?.node !== undefined) return identity.node === owner;
+    return isOnlyTrusted && backup.isDefault === true && missingOn.every(({ node }) => node !== owner);
+  });
+}

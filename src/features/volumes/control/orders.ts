@@ -26,6 +26,7 @@ import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-or
 import { withField } from '../../../server/state/with-field.ts';
 import { copyLimits } from '../limits.ts';
 import {
+  backsUpOnOwner,
   volumeEpoch,
   hasCurrentCopy,
   isCopied,
@@ -161,8 +162,8 @@ function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupO
     .flatMap(({ status }) => status.tasks ?? [])
     .flatMap((task) => {
       if (task.kind === 'copy') return task.id;
-      const startsFromCopy = task.kind === 'backup' && task.isPlaced !== true && holdersOf(group).length > 0;
-      return startsFromCopy ? copyTaskIdOf(task) : [];
+      const isWaiting = task.kind === 'backup' && task.isPlaced !== true;
+      return isWaiting && holdersOf(group).length > 0 && !backsUpOnOwner(group, view) ? copyTaskIdOf(task) : [];
     });
   const verifyTasks = volumes.flatMap(
     ({ status }) => status.tasks?.find(({ kind }) => kind === 'verify')?.id ?? [],
