@@ -235,9 +235,11 @@ export class Volumes implements Lifecycle {
     for (let what = awaited(); what !== undefined; what = awaited()) {
       // The start queue repeats the admission. A replica that still counted as a user would hold up a move or a failover.
       if (this.#admitted.has(launch.latest().assignmentId)) this.#endAdmission(launch.latest());
+      const hasChanged = (): boolean => awaited() !== what;
+      // Each look reads the disk, and after a boot all replicas wait.
       await launch.waitFor(
         what,
-        until(() => awaited() !== what),
+        until(hasChanged, { timeoutMs: 1_000 }).then((soon) => soon ?? until(hasChanged, { everyMs: 500 })),
       );
     }
   }

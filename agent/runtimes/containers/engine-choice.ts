@@ -109,7 +109,7 @@ export class EngineChoice {
 /** The package podman-docker links Docker's socket to Podman's, until the real Docker replaces the link. */
 function realPath(path: string): string {
   try {
-    return fs.realpathSync(path);
+    return fs.realpathSync.native(path);
   } catch {
     return path === dirname(path) ? path : join(realPath(dirname(path)), basename(path));
   }

@@ -23,6 +23,8 @@
 import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { systemClock } from '../../../src/lib/clock.ts';
+import { CoolDown } from '../../../src/lib/cool-down.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
@@ -97,6 +99,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly #watch: Watch;
   readonly #parts: VolumeParts;
   readonly #extensions: VolumeExtension[] = [];
+  readonly #coolDown = new CoolDown(systemClock);
   #faultListener = (): void => {};
   /** The last orders are from: the disk, an earlier session of this agent, or the current one. */
   #ordersSource: 'disk' | 'earlier' | 'session' = 'disk';
@@ -352,10 +355,13 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #scheduleUpdate(): void {
     if (this.#isUpdateDue) return;
     this.#isUpdateDue = true;
-    setImmediate(() => {
+    const update = (): void => {
       this.#isUpdateDue = false;
       if (this.#phase === 'running') this.#attempt(() => this.#update());
-    });
+    };
+    const { waitMs } = this.#coolDown;
+    if (waitMs === 0) setImmediate(update);
+    else setTimeout(update, waitMs);
   }
 
   /** Renews the report, with a review only if that is needed (C1). */
@@ -520,7 +526,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     clearTimeout(this.#retry);
     this.#isReviewDue = false;
     this.#attempt(() => this.#orders.save());
-    this.#attempt(() => this.#reconcile());
+    this.#attempt(() => this.#coolDown.run(() => this.#reconcile()));
   }
 
   #attempt(step: () => void): void {

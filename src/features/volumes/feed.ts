@@ -7,6 +7,7 @@
 // F2. Deletions precede the assignments, which may have a new volume of the same name. A committed deletion
 //     is final, so it is sent whatever the term.
 
+import { CoolDown } from '../../lib/cool-down.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Node } from '../../model/objects.ts';
 import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
@@ -54,11 +55,14 @@ export class VolumeFeed {
   readonly #reports = new Map<string, VolumeReports>();
   /** By node: the sessions that get orders. */
   readonly #sessions = new Map<string, { readonly session: AgentSession; sent: string | undefined }>();
+  readonly #coolDown: CoolDown;
   #isScheduled = false;
+  #isRefreshDue = false;
 
   constructor(host: FeedHost) {
     const { agents, clock } = host;
     this.#host = host;
+    this.#coolDown = new CoolDown(clock);
     this.states = new VolumeStates(clock);
     this.states.onChange(() => this.#refresh());
     agents.onReport('volumes', (node, report) => this.#reports.get(node)?.onReport(report));
@@ -119,8 +123,17 @@ export class VolumeFeed {
     this.#host.agents.send(metadata.name, { type: 'volumes.remove', volumes: [...deletedVolumes] }); // F2
   }
 
+  /** For changes that seldom alter the orders, and are frequent. */
   #refresh(): void {
-    if (this.#host.peer.view.table('volume').size > 0) this.#schedule();
+    const { peer, clock } = this.#host;
+    if (peer.view.table('volume').size === 0 || this.#isRefreshDue) return;
+    const { waitMs } = this.#coolDown;
+    if (waitMs === 0) return this.#schedule();
+    this.#isRefreshDue = true;
+    clock.after(waitMs, () => {
+      this.#isRefreshDue = false;
+      this.#schedule();
+    });
   }
 
   #schedule(delayMs?: number): void {
@@ -128,7 +141,7 @@ export class VolumeFeed {
     this.#isScheduled = true;
     const send = (): void => {
       this.#isScheduled = false;
-      this.#send();
+      this.#coolDown.run(() => this.#send());
     };
     if (delayMs === undefined) this.#host.clock.soon(send);
     else this.#host.clock.after(delayMs, send);
