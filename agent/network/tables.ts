@@ -7,11 +7,10 @@
 // T2. Each table has a stamp: an empty chain that is named after the boot and the rules. A table with the stamp of another boot is deleted,
 //     and one that differs from what this process has loaded is replaced.
 
-import { readlinkSync } from 'node:fs';
 import { hash128 } from '../../src/lib/hash.ts';
 import { splitTables } from '../../src/platform/net/iptables.ts';
+import { bootTag } from '../boot.ts';
 import { agentLimits } from '../limits.ts';
-import { bootId } from '../runtimes/process/process-table.ts';
 import { configure, outputOf } from './tools.ts';
 
 /** The bodies by the names of their tables, which include the family. Undefined: there is no such table. */
@@ -26,9 +25,6 @@ function inTurn(work: () => Promise<void>): Promise<void> {
   turn = done.catch(() => {});
   return done;
 }
-
-/** A container that is used as a machine gets a new network namespace at each of its boots. */
-export const bootTag = (): string => hash128(`${bootId} ${readlinkSync('/proc/self/ns/net')}`).slice(0, 8);
 
 const stampOf = (body: string): string => `loaded_${bootTag()}_${hash128(body).slice(0, 8)}`;
 

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { bootTag } from '../../agent/boot.ts';
 import { returnPaths } from '../../agent/volumes/host-paths/leaving.ts';
 import { readRecord } from '../../agent/volumes/host-paths/record.ts';
 import { ask, type PathRequest } from '../../agent/volumes/host-paths/request.ts';
@@ -67,6 +68,20 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
     expect(await shownAfter(Number.MAX_SAFE_INTEGER, 'first')).toEqual(shown);
     expect(await shownAfter(0, 'second')).toEqual(shown);
     expect(await shownAfter(0, 'first')).toBeUndefined();
+  });
+
+  test('has no views after a boot, so that nothing needs to take them away', async () => {
+    const { at, put, request } = machine();
+    await request();
+    const shownIn = (boot: string, path = at('notes/data'), root = '/nowhere'): unknown => {
+      const shown = { device: '0:0', root, inode: '1', boot };
+      put('agent/paths/u1.json', JSON.stringify({ ...readRecord(at('agent'), 'u1'), path, shown }));
+      return readRecord(at('agent'), 'u1')?.shown?.boot;
+    };
+    expect(shownIn(bootTag())).toBe(bootTag());
+    expect(shownIn('earlier')).toBeUndefined();
+    // The mount table has the last word.
+    expect(shownIn('earlier', '/proc', '/')).toBe('earlier');
   });
 
   test('passes on what the host has written after the last copy', async () => {

@@ -15,8 +15,8 @@ import { until } from '../../../src/lib/until.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
+import { bootTag } from '../../boot.ts';
 import { agentLimits } from '../../limits.ts';
-import { bootTag } from '../tables.ts';
 import { outputOf, toolOptions } from '../tools.ts';
 
 /** The files that distributions load at a boot or a reload, and the directories that those include. */

@@ -12,6 +12,7 @@
 //     *returned*: it gets the volume's files if they are here, and the original appears next to it.
 // H6. A view is read-only while Compose could start a second writer on it (neighbours.ts).
 // H7. A path is left alone until an app mounts its volume. So after an interrupted start, Compose finds its files as they were.
+// H8. Each request takes a process, for which the replicas of its volume wait. So after a boot, the views follow the starts.
 //
 // Why not a symbolic link: backup tools would save only the link, and containers could not follow it. Why not
 // the node's copy while the app is away: it changes under its readers, and is outdated while the agent is down.
@@ -37,6 +38,8 @@ import { ask, type Wish } from './request.ts';
 const pollMs = 500;
 /** Between two attempts after an error, and between two looks at the engine while no path has a rival. */
 const retryMs = 10_000;
+/** H8. The leader may withdraw all replicas of the last boot, and send new ones a moment later. */
+const boot = { quietMs: 3_000, waitMsMax: 60_000 };
 /** The originals of an adopted app stay until it is ready, which is no reason for a warning. */
 const rivalGraceMs = 300_000;
 
@@ -95,6 +98,8 @@ export class HostPaths {
   #timer: NodeJS.Timeout | undefined;
   #wasLeaseOver = false;
   #lookedMs = -Infinity;
+  /** H8: since when the views wait, and when a replica was last seen that had yet to start. */
+  #starts: { readonly beganMs: number; seenMs: number } | 'over' | undefined;
 
   /** Throws CONFIG_INVALID if a record is damaged. */
   constructor(parts: VolumeParts, options: Options) {
@@ -266,7 +271,8 @@ export class HostPaths {
     const shown = [...this.#entries.values()].filter(({ record }) => record?.shown !== undefined);
     const hasChanged = lease.isOver !== this.#wasLeaseOver;
     this.#wasLeaseOver = lease.isOver;
-    if (hasChanged || [...this.#entries.values()].some((one) => this.#isDue(one))) onChange();
+    const haveStarted = typeof this.#starts === 'object' && !this.#awaitsStarts();
+    if (hasChanged || haveStarted || [...this.#entries.values()].some((one) => this.#isDue(one))) onChange();
     const isEager = shown.some((one) => one.neighbours.rival !== undefined && !hasLastingRival(one));
     if (shown.length === 0 || performance.now() - this.#lookedMs < (isEager ? 0 : retryMs)) return;
     const before = shown.map(({ neighbours }) => neighbours);
@@ -305,9 +311,32 @@ export class HostPaths {
     if (order?.isUsed === true) entry.whyNotReturned = undefined;
     const wish = this.#wishOf(entry, order);
     if (wish === undefined) return;
+    if (
+      this.#isAsAfterBoot(entry, order) &&
+      (wish.kind === 'hide' || (wish.kind === 'show' && this.#awaitsStarts()))
+    )
+      return; // H8
     const key = JSON.stringify([wish, order, epoch, wish.kind === 'seal' && operation?.id]);
     if (withNeighbours(key, wish, entry) !== entry.last?.key || this.#isDue(entry))
       void this.#run(entry, wish, key);
+  }
+
+  #awaitsStarts(): boolean {
+    if (this.#starts === 'over') return false;
+    const nowMs = performance.now();
+    const supervisor = this.#options.supervisor();
+    const starts = (this.#starts ??= { beganMs: nowMs, seenMs: nowMs });
+    if (supervisor.assigned.some((one) => one.workload.volumes && !supervisor.liveOf(one.assignmentId)))
+      starts.seenMs = nowMs;
+    if (nowMs - starts.seenMs < boot.quietMs && nowMs - starts.beganMs < boot.waitMsMax) return true;
+    this.#starts = 'over';
+    return false;
+  }
+
+  /** Whether the path has only its note, and has needed nothing else since this agent started. */
+  #isAsAfterBoot({ uid, record, last }: Entry, order: PathOrder | undefined): boolean {
+    if (last !== undefined || this.#lastCopies.has(uid) || record?.phase !== 'covered') return false;
+    return record.shown === undefined && record.wasUsed && record.path === (order ?? record).path;
   }
 
   #volumeOf(uid: string): OwnVolume | undefined {

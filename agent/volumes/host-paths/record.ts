@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema } from '../../../src/model/services/volume-schema.ts';
 import { namesIn } from '../../../src/platform/fs/directories.ts';
+import { readMountTable } from '../../../src/platform/fs/mount-table.ts';
+import { bootTag } from '../../boot.ts';
 import { readWhole } from '../../files.ts';
 
 /** A file or directory, as the mount table names it. */
@@ -29,8 +31,8 @@ const recordSchema = z.object({
   hasOriginal: z.boolean(),
   /** A service has mounted the volume since the path was covered. */
   wasUsed: z.boolean(),
-  /** What its views show, if there may be any. */
-  shown: rootSchema.extend({ inode: z.string() }).optional(),
+  /** What its views show, if there may be any, and the boot in which they were mounted. */
+  shown: rootSchema.extend({ inode: z.string(), boot: z.string().optional() }).optional(),
   /** The mounts of parts of the volume that have the note for now. */
   parts: z.array(z.object({ namespace: z.string(), point: z.string(), subPath: z.string() })),
 });
@@ -46,9 +48,14 @@ export const recordsDirectoryOf = (agentDirectory: string): string => join(agent
 export const recordFileOf = (agentDirectory: string, uid: string): string =>
   join(recordsDirectoryOf(agentDirectory), `${uid}.json`);
 
-/** Throws CONFIG_INVALID if it is damaged. */
-export const readRecord = (agentDirectory: string, uid: string): PathRecord | undefined =>
-  readWhole(recordFileOf(agentDirectory, uid), recordSchema);
+/** Without the views of an earlier boot. Throws CONFIG_INVALID if it is damaged. */
+export function readRecord(agentDirectory: string, uid: string): PathRecord | undefined {
+  const record = readWhole(recordFileOf(agentDirectory, uid), recordSchema);
+  if (record?.shown?.boot === undefined || record.shown.boot === bootTag()) return record;
+  const { path, shown } = record;
+  const isMounted = readMountTable().some(({ point, root }) => point === path && root === shown.root);
+  return isMounted ? record : { ...record, shown: undefined };
+}
 
 export const readRecords = (agentDirectory: string): PathRecord[] =>
   namesIn(recordsDirectoryOf(agentDirectory))

@@ -12,6 +12,7 @@ import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import { fileSystemOf } from '../../../src/platform/fs/mount-table.ts';
+import { bootTag } from '../../boot.ts';
 import { type ConvertedPath, openPlain, statsOf } from './converted-path.ts';
 import { isNote, notePathOf } from './covering.ts';
 import {
@@ -76,7 +77,7 @@ export class Views {
     const { path, file = '' } = this.#path.record;
     const source = join(data, file);
     const mountOfSource = this.#mountOf(openPlain(source));
-    const shown = { ...rootOf(source, mountOfSource), inode: inodeOf(source) };
+    const shown = { ...rootOf(source, mountOfSource), inode: inodeOf(source), boot: bootTag() };
     const before = this.#path.record.shown;
     if (before !== undefined && !(isIn(shown, before) && shown.inode === before.inode)) this.withdraw(false);
     if (this.#hostView() === undefined && !isNote(notePathOf(path, this.#path.record)))
