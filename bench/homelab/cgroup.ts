@@ -4,8 +4,14 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../test/e2e/until.ts';
 
+/** The CPU weights of the daemons, as under systemd. */
+const weights = { peer: 1_000, agent: 400, others: 100 } as const;
+
 /** `daemons` has orion and the engine, and `shell` the user's commands. Docker adds the containers next to them. */
-export type Slice = 'daemons' | 'shell';
+export type Slice = `daemons/${keyof typeof weights}` | 'shell';
+
+export const sliceOf = (daemon: string): Slice =>
+  daemon === 'peer' || daemon === 'agent' ? `daemons/${daemon}` : 'daemons/others';
 
 const root = '/sys/fs/cgroup';
 const isUnified = fs.existsSync(join(root, 'cgroup.controllers'));
@@ -25,12 +31,19 @@ export class Cgroup {
   }
 
   create(): void {
-    for (const directory of ['', 'daemons', 'shell'].flatMap((slice) => this.#pathsOf(slice))) {
+    const slices = ['', 'shell', 'daemons', ...Object.keys(weights).map(sliceOf)];
+    for (const directory of slices.flatMap((slice) => this.#pathsOf(slice))) {
       fs.mkdirSync(directory);
       for (const file of ['cpuset.cpus', 'cpuset.mems']) {
         if (!isUnified && fs.existsSync(join(directory, file)))
           fs.writeFileSync(join(directory, file), fs.readFileSync(join(directory, '..', file)));
       }
+    }
+    for (const parent of isUnified ? ['.', 'daemons'] : [])
+      fs.writeFileSync(this.#fileOf(`${parent}/cgroup.subtree_control`), '+cpu');
+    for (const [daemon, weight] of Object.entries(weights)) {
+      const file = this.#fileOf(`${sliceOf(daemon)}/${isUnified ? 'cpu.weight' : 'cpu.shares'}`);
+      fs.writeFileSync(file, String(isUnified ? weight : Math.round(weight * 10.24)));
     }
   }
 
@@ -46,7 +59,6 @@ export class Cgroup {
   }
 
   limitDaemons(cores: number): void {
-    if (isUnified) fs.writeFileSync(this.#fileOf('cgroup.subtree_control'), '+cpu');
     const file = this.#fileOf(isUnified ? 'daemons/cpu.max' : 'daemons/cpu.cfs_quota_us');
     fs.writeFileSync(file, String(cores * periodMicroseconds));
   }

@@ -9,7 +9,7 @@ import { present } from '../../src/lib/assert.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import { dockerdCommand } from '../../test/apps/docker.ts';
 import { until } from '../../test/e2e/until.ts';
-import { Cgroup, type Slice } from './cgroup.ts';
+import { Cgroup, type Slice, sliceOf } from './cgroup.ts';
 
 const network = '10.77.0';
 /** Of the benchmark itself, which is the machines' registry and client. */
@@ -162,7 +162,7 @@ export class Machine {
 
   /** Starts a daemon. `command` may begin with variables. */
   start(name: string, command: readonly string[]): void {
-    this.#started.set(name, this.#spawn(name, [...this.#prefix('daemons'), ...command]));
+    this.#started.set(name, this.#spawn(name, [...this.#prefix(sliceOf(name)), ...command]));
   }
 
   /** Ends one of its `daemons` as systemd would, and starts it again. */
