@@ -1,6 +1,6 @@
 // One end of a tunnel: frames over a WebSocket, with backpressure in both directions (T2 of tunnel.ts).
 
-import type { Readable, Writable } from 'node:stream';
+import { PassThrough, pipeline, type Readable, type Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { limits } from '../../lib/limits.ts';
 import { sleep } from '../../lib/until.ts';
@@ -63,8 +63,10 @@ export class FrameSocket {
 
   /** Sends all of `source`. Resolves when it ends or fails. */
   async sendAll(kind: TunnelFrameKind, source: Readable): Promise<void> {
+    // What arrives during a send shares the next frames. An engine writes small pieces, and each frame costs every hop a system call.
+    const gathered = pipeline(source, new PassThrough({ highWaterMark: 4 * dataBytesMax }), () => {});
     try {
-      for await (const chunk of source) await this.send(kind, chunk as Buffer);
+      for await (const chunk of gathered) await this.send(kind, chunk as Buffer);
     } catch {
       // The final frame reports the failure.
     }
