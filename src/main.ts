@@ -8,7 +8,5 @@ import { loadBundle } from './cli/bundle-loader.ts';
 import type * as programs from './programs.ts';
 
 const bundle = fileURLToPath(new URL('../bundle/programs.cjs', import.meta.url));
-const { main } = existsSync(bundle)
-  ? (loadBundle(bundle) as typeof programs)
-  : await import('./programs.ts');
+const { main } = existsSync(bundle) ? (loadBundle(bundle) as typeof programs) : await import('./programs.ts');
 await main(fileURLToPath(import.meta.url));

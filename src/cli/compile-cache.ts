@@ -70,10 +70,13 @@ function readChecked(file: string, sourceChecksum: number): Buffer | undefined {
 }
 
 /** Creates the directory for the caches of all builds. Undefined for daemons, which would hold the cache in memory. */
-export function prepareCacheDirectory([command]: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
+export function prepareCacheDirectory(
+  [command]: readonly string[],
+  env: NodeJS.ProcessEnv,
+): string | undefined {
   const home = env['XDG_CACHE_HOME'] || env['HOME'];
   if (!home || command === 'peer' || command === 'agent') return undefined;
-  const directory = join(home, env['XDG_CACHE_HOME'] ? '' : '.cache', 'orion/compiled');
+  const directory = join(home, env['XDG_CACHE_HOME'] ? '' : '.cache', 'orion-compiled');
   try {
     // Under `sudo -E`, root must leave nothing in the home of the user.
     if (!isOwn(home, 0o002)) return undefined;

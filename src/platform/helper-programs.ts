@@ -51,7 +51,14 @@ export const helperPrograms = {
 export type HelperProgram = keyof typeof helperPrograms;
 
 /** Those that a replica or a user waits for, and that have many modules. Each has a bundle (src/tooling/bundle-programs.ts). */
-export const bundledHelpers: readonly HelperProgram[] = ['containerSecrets', 'hostPaths', 'registryCheck', 'restic', 'secretOpener', 'volumeFiles'];
+export const bundledHelpers: readonly HelperProgram[] = [
+  'containerSecrets',
+  'hostPaths',
+  'registryCheck',
+  'restic',
+  'secretOpener',
+  'volumeFiles',
+];
 
 /** The commands of the package, and their files in dist/src. */
 export const binaries = { orion: 'main.js', 'git-remote-orion': 'git-remote-orion.js' } as const;

@@ -140,6 +140,25 @@ test('its secrets go to no node that an admin distrusts, unless the volume names
   expect(await backUp()).toBe(`backup data@${world.status().holders?.[0]}`);
 });
 
+test('the only trusted node backs up without a copy, unless it misses the target', async () => {
+  const backups = await withDefault();
+  const { world, model } = backups;
+  world.run({ kind: 'node.trust', name: 'n1', trusted: true });
+  world.stalled.add('n1');
+  backups.request('backup');
+  await backups.pass(6);
+  expect(backups.runs.at(-1)).toBe('backup data@n1');
+
+  const runs = backups.runs.length;
+  model.unmount('n1');
+  backups.request('backup');
+  await backups.pass(6);
+  expect(backups.runs).toHaveLength(runs);
+  world.stalled.clear();
+  await backups.pass(6);
+  expect(backups.runs.slice(runs)).toEqual([`backup data@${world.status().holders?.[0]}`]);
+});
+
 test('it survives a move of its target, which cannot be deleted', async () => {
   const backups = await withDefault();
   backups.world.run(manifest({ backupTargets: [{ ...nas, repository: '/mnt/nas' }] }, 'targets'));

@@ -93,7 +93,9 @@ async function sendEntry(entry: Entry, input: PassInput, behind: readonly Differ
   };
   let first: Block | undefined;
   const blockAt = (block: number): Block =>
-    block === 0 ? (first ??= hasher.readBlock(open(), entry.size, 0)) : hasher.readBlock(open(), entry.size, block);
+    block === 0
+      ? (first ??= hasher.readBlock(open(), entry.size, 0))
+      : hasher.readBlock(open(), entry.size, block);
   const firstHash = (): Buffer => (isUnread(entry) ? blockAt(0).hash : hashAt(entry.hashes, 0));
   try {
     for (const differ of behind) await differ.begin(entry, firstHash, work);

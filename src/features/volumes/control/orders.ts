@@ -163,7 +163,9 @@ function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupO
     .flatMap((task) => {
       if (task.kind === 'copy') return task.id;
       const isWaiting = task.kind === 'backup' && task.isPlaced !== true;
-      return isWaiting && holdersOf(group).length > 0 && !backsUpOnOwner(group, view) ? copyTaskIdOf(task) : [];
+      return isWaiting && holdersOf(group).length > 0 && !backsUpOnOwner(group, view)
+        ? copyTaskIdOf(task)
+        : [];
     });
   const verifyTasks = volumes.flatMap(
     ({ status }) => status.tasks?.find(({ kind }) => kind === 'verify')?.id ?? [],
