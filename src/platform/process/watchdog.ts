@@ -15,7 +15,7 @@ import { OrionError } from '../../lib/errors.ts';
 /** Overrides the time limit; 0 disables the watchdog. */
 export const watchdogVariable = 'ORION_WATCHDOG_SECONDS';
 const defaultSeconds = 30;
-const periodsPerLimit = 3;
+const periodsPerLimit = 6;
 
 /** Times are in hundredths of a second, as in /proc. Heartbeats are `s` during startup, and then `r`. */
 const script = `
