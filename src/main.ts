@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadBundle } from './cli/bundle-loader.ts';
+import { loadBundle } from './platform/bundle/loader.ts';
 import type * as programs from './programs.ts';
 
 const bundle = fileURLToPath(new URL('../bundle/programs.cjs', import.meta.url));

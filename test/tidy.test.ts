@@ -230,6 +230,7 @@ const directoryRemovers = new Set([
   'agent/trials/overlays.ts',
   'agent/volumes/files/install.ts',
   'agent/volumes/host-paths/covering.ts',
+  'agent/volumes/layout.ts',
   'agent/volumes/seeding.ts',
   'src/cli/install/services.ts',
   'src/cli/install/uninstall-command.ts',

@@ -21,8 +21,6 @@ import { performNowAs } from '../users/user-files.ts';
 import type { SystemUser } from '../users/users.ts';
 import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';
 
-const opener = helperPath('secretOpener');
-
 export type NamedSecret = readonly [name: string, secret: DeliveredSecret];
 
 /** Replaced versions that a request remembers. */
@@ -81,7 +79,9 @@ export class SecretOpening {
   /** What the shell that starts a replica runs before its program; empty without secrets. May throw. */
   command(assigned: Assigned): readonly string[] {
     const request = this.writeRequest(assigned);
-    return request === undefined ? [] : [process.execPath, opener, request, 'start', unopenedWord];
+    return request === undefined
+      ? []
+      : [process.execPath, helperPath('secretOpener'), request, 'start', unopenedWord];
   }
 
   /** The prefix for a hook or check command (S3). Throws only for `start`. */
@@ -94,7 +94,7 @@ export class SecretOpening {
       // The request of the last start is still there.
     }
     const request = this.#requestOf(assigned.assignmentId);
-    return ['/bin/sh', '-c', besideScript, process.execPath, opener, request, mode];
+    return ['/bin/sh', '-c', besideScript, process.execPath, helperPath('secretOpener'), request, mode];
   }
 
   /** Removes the secret files of an ended replica. */

@@ -6,14 +6,14 @@
 // P2. Code is not minified, and a comment names the file of each part: stack traces stay readable.
 // P3. Each daemon is a bundle of its own, so that it holds only the code and schemas that it uses. It shares no module with the CLI that
 //     starts it, except `sharedModules`.
-// P4. The CLI's own bundle is CommonJS, for src/cli/bundle-loader.ts.
+// P4. The CLI's own bundle is CommonJS, for src/platform/bundle/loader.ts.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vite';
-import { sharedModules } from '../cli/bundle-loader.ts';
 import { stampFile } from '../platform/build.ts';
+import { sharedModules } from '../platform/bundle/loader.ts';
 import { bundledHelpers, helperPrograms } from '../platform/helper-programs.ts';
 import { deferPackages, slimSchemas } from './slim-packages.ts';
 
@@ -139,7 +139,7 @@ const keepBuiltinsLazy: Plugin = {
     ),
 };
 
-/** P4 */
+/** The loader provides the function that stands in for `import()` (P4). */
 const importThroughLoader: Plugin = {
   name: 'loader-imports',
   renderChunk: (code) => code.replaceAll(/(?<![\w$.#])import\((?="[\w./:@-]+"\))/g, 'importModule('),

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { startFinishing, startForwarding } from '../../agent/address/handover.ts';
 import { StandIn } from '../../agent/address/stand-in.ts';
+import { bootTag } from '../../agent/boot.ts';
 import { clientRulesOf } from '../../agent/network/clients/rules.ts';
 import { machineRules } from '../../agent/network/names/ambassador-rules.ts';
 import { rulesOf as nameRulesOf } from '../../agent/network/names/rules.ts';
@@ -15,13 +16,7 @@ import type { Carried } from '../../agent/network/published/plan.ts';
 import { rulesOf as portRulesOf } from '../../agent/network/published/rules.ts';
 import { HeldTable } from '../../agent/network/strict/held-table.ts';
 import { strictRulesOf } from '../../agent/network/strict/rules.ts';
-import {
-  bootTag,
-  checkTables,
-  correctTables,
-  replaceTable,
-  replaceTables,
-} from '../../agent/network/tables.ts';
+import { checkTables, correctTables, replaceTable, replaceTables } from '../../agent/network/tables.ts';
 import {
   closeBridges,
   closeSharedBridge,

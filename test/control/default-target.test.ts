@@ -143,6 +143,13 @@ test('its secrets go to no node that an admin distrusts, unless the volume names
 test('the only trusted node backs up without a copy, unless it misses the target', async () => {
   const backups = await withDefault();
   const { world, model } = backups;
+  // As the second machine of two, which has no vote.
+  const rows = world.facts.view.nodes;
+  const get = rows.get.bind(rows);
+  vi.spyOn(rows, 'get').mockImplementation((name) => {
+    const node = get(name);
+    return node && { ...node, status: { ...node.status, defaultTrust: 'none' } };
+  });
   world.run({ kind: 'node.trust', name: 'n1', trusted: true });
   world.stalled.add('n1');
   backups.request('backup');

@@ -12,7 +12,8 @@
 //     *returned*: it gets the volume's files if they are here, and the original appears next to it.
 // H6. A view is read-only while Compose could start a second writer on it (neighbours.ts).
 // H7. A path is left alone until an app mounts its volume. So after an interrupted start, Compose finds its files as they were.
-// H8. Each request takes a process, for which the replicas of its volume wait. So after a boot, the views follow the starts.
+// H8. Each request takes a process, for which the replicas of its volume wait. So after a boot, the views follow the starts,
+//     except those that a container needs.
 //
 // Why not a symbolic link: backup tools would save only the link, and containers could not follow it. Why not
 // the node's copy while the app is away: it changes under its readers, and is outdated while the agent is down.
@@ -27,9 +28,11 @@ import { type FileSystem, readMountTable } from '../../../src/platform/fs/mount-
 import type { GroupOrder, PathOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { stageDelayMs } from '../../replicas/lease-stages.ts';
+import type { Status } from '../../replicas/status.ts';
 import { assertUnused, resolved } from '../history/import-source.ts';
 import { isFenced } from '../orders/fence.ts';
 import type { VolumeParts } from '../orders/parts.ts';
+import { overlaps } from '../paths.ts';
 import { Expiry } from './expiry.ts';
 import { type Neighbours, processesOf, readNeighbours } from './neighbours.ts';
 import { type PathRecord, readRecord, readRecords } from './record.ts';
@@ -73,6 +76,8 @@ const unknown: Neighbours = { containers: [], rival: 'the container engine does 
 const isCovered = (record: PathRecord | undefined): record is PathRecord =>
   record !== undefined && record.phase !== 'returned';
 
+const awaitsStart = ({ state, pid }: Status): boolean => state === 'starting' && pid === undefined;
+
 const hasLastingRival = ({ neighbours, record, last }: Entry): boolean =>
   neighbours.rival !== undefined &&
   record?.shown !== undefined &&
@@ -99,7 +104,7 @@ export class HostPaths {
   #wasLeaseOver = false;
   #lookedMs = -Infinity;
   /** H8: since when the views wait, and when a replica was last seen that had yet to start. */
-  #starts: { readonly beganMs: number; seenMs: number } | 'over' | undefined;
+  #starts: { readonly beganMs: number; seenMs: number; isOver: boolean } | undefined;
 
   /** Throws CONFIG_INVALID if a record is damaged. */
   constructor(parts: VolumeParts, options: Options) {
@@ -271,13 +276,14 @@ export class HostPaths {
     const shown = [...this.#entries.values()].filter(({ record }) => record?.shown !== undefined);
     const hasChanged = lease.isOver !== this.#wasLeaseOver;
     this.#wasLeaseOver = lease.isOver;
-    const haveStarted = typeof this.#starts === 'object' && !this.#awaitsStarts();
+    const haveStarted = this.#starts?.isOver === false && !this.#awaitsStarts();
     if (hasChanged || haveStarted || [...this.#entries.values()].some((one) => this.#isDue(one))) onChange();
     const isEager = shown.some((one) => one.neighbours.rival !== undefined && !hasLastingRival(one));
-    if (shown.length === 0 || performance.now() - this.#lookedMs < (isEager ? 0 : retryMs)) return;
-    const before = shown.map(({ neighbours }) => neighbours);
+    const watched = this.#starts?.isOver === false ? [...this.#entries.values()] : shown;
+    if (watched.length === 0 || performance.now() - this.#lookedMs < (isEager ? 0 : retryMs)) return;
+    const before = watched.map(({ neighbours }) => neighbours);
     void this.#look().then(() => {
-      if (shown.some((one, at) => hasLastingRival(one) || !isDeepStrictEqual(one.neighbours, before[at])))
+      if (watched.some((one, at) => hasLastingRival(one) || !isDeepStrictEqual(one.neighbours, before[at])))
         onChange();
     });
   }
@@ -311,26 +317,29 @@ export class HostPaths {
     if (order?.isUsed === true) entry.whyNotReturned = undefined;
     const wish = this.#wishOf(entry, order);
     if (wish === undefined) return;
-    if (
-      this.#isAsAfterBoot(entry, order) &&
-      (wish.kind === 'hide' || (wish.kind === 'show' && this.#awaitsStarts()))
-    )
-      return; // H8
+    const mayWait = (): boolean =>
+      wish.kind === 'show' && this.#awaitsStarts() && !this.#isMountedByOthers(entry);
+    if (this.#isAsAfterBoot(entry, order) && (wish.kind === 'hide' || mayWait())) return; // H8
     const key = JSON.stringify([wish, order, epoch, wish.kind === 'seal' && operation?.id]);
     if (withNeighbours(key, wish, entry) !== entry.last?.key || this.#isDue(entry))
       void this.#run(entry, wish, key);
   }
 
   #awaitsStarts(): boolean {
-    if (this.#starts === 'over') return false;
     const nowMs = performance.now();
-    const supervisor = this.#options.supervisor();
-    const starts = (this.#starts ??= { beganMs: nowMs, seenMs: nowMs });
-    if (supervisor.assigned.some((one) => one.workload.volumes && !supervisor.liveOf(one.assignmentId)))
-      starts.seenMs = nowMs;
-    if (nowMs - starts.seenMs < boot.quietMs && nowMs - starts.beganMs < boot.waitMsMax) return true;
-    this.#starts = 'over';
-    return false;
+    const starts = (this.#starts ??= { beganMs: nowMs, seenMs: nowMs, isOver: false });
+    if (!starts.isOver && this.#options.supervisor().statuses.some(awaitsStart)) starts.seenMs = nowMs;
+    starts.isOver ||= nowMs - starts.seenMs >= boot.quietMs || nowMs - starts.beganMs >= boot.waitMsMax;
+    return !starts.isOver;
+  }
+
+  /** Whether a container has the path mounted, or a replica will. It must not take the note for the content. */
+  #isMountedByOthers({ record, neighbours }: Entry): boolean {
+    const sources = this.#options.assigned().flatMap(({ workload }) => workload.mounts ?? []);
+    return (
+      neighbours.containers.length > 0 ||
+      sources.some(({ source }) => overlaps(resolved(source) ?? source, record?.path ?? '/'))
+    );
   }
 
   /** Whether the path has only its note, and has needed nothing else since this agent started. */

@@ -187,8 +187,14 @@ export class BackupController extends LeaderLoop {
       search: this.#search(task, volume, { nodes, targets }),
     }));
     if (found.some(({ search }) => search === 'running')) return [];
+    // The owner did not respond, and no holder has a fresh copy (C1). So the owner is asked again.
+    const isHolder = (search: Search): boolean =>
+      typeof search === 'object' && 'node' in search && search.node !== group.node;
+    if (isCopyDue && found.some(({ search }) => isHolder(search))) {
+      for (const { id } of found) this.#searches.delete(id);
+      return [];
+    }
     return nodes.flatMap((node) => {
-      if (isCopyDue && node !== group.node) return []; // C1
       const ids = found.flatMap(({ id, search }) =>
         typeof search === 'object' && 'node' in search && search.node === node ? id : [],
       );

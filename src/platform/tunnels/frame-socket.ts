@@ -1,6 +1,6 @@
 // One end of a tunnel: frames over a WebSocket, with backpressure in both directions (T2 of tunnel.ts).
 
-import { PassThrough, pipeline, type Readable, type Writable } from 'node:stream';
+import { finished, PassThrough, type Readable, type Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { limits } from '../../lib/limits.ts';
 import { sleep } from '../../lib/until.ts';
@@ -64,12 +64,10 @@ export class FrameSocket {
   /** Sends all of `source`. Resolves when it ends or fails. */
   async sendAll(kind: TunnelFrameKind, source: Readable): Promise<void> {
     // What arrives during a send shares the next frames. An engine writes small pieces, and each frame costs every hop a system call.
-    const gathered = pipeline(source, new PassThrough({ highWaterMark: 4 * dataBytesMax }), () => {});
-    try {
-      for await (const chunk of gathered) await this.send(kind, chunk as Buffer);
-    } catch {
-      // The final frame reports the failure.
-    }
+    const gathered = source.pipe(new PassThrough({ highWaterMark: 4 * dataBytesMax }), { end: false });
+    finished(source, { writable: false }, () => gathered.end()); // The final frame reports a failure.
+    for await (const chunk of gathered) await this.send(kind, chunk as Buffer);
+    source.destroy();
   }
 
   /** Resolves when nothing was sent for `ms`, and nothing waits. */

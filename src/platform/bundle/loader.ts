@@ -6,9 +6,9 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
-import * as errors from '../lib/errors.ts';
-import * as limits from '../lib/limits.ts';
-import { buildOf } from '../platform/build.ts';
+import * as errors from '../../lib/errors.ts';
+import * as limits from '../../lib/limits.ts';
+import { buildOf } from '../build.ts';
 import { CompileCache, prepareCacheDirectory } from './compile-cache.ts';
 
 /**
@@ -24,7 +24,7 @@ export const sharedModules: ReadonlyMap<string, unknown> = new Map<string, unkno
 export function loadBundle(entry: string): unknown {
   const directory = dirname(entry);
   const cacheDirectory = prepareCacheDirectory(process.argv.slice(2), process.env);
-  const cache = cacheDirectory && new CompileCache(join(cacheDirectory, buildOf('build')));
+  const cache = cacheDirectory && new CompileCache(cacheDirectory, buildOf('build'));
   if (cache) process.once('exit', () => cache.save());
 
   const requireOutside = createRequire(entry);
