@@ -3,6 +3,7 @@
 
 import type { Server } from 'node:http';
 import { stateBackupRoutes } from '../../../src/features/state-backups/routes.ts';
+import { coversLaterVolumes } from '../../../src/features/state-backups/schedule.ts';
 import { BackupWorker } from '../../../src/features/state-backups/worker.ts';
 import { mergeParts } from '../../../src/lib/merge-parts.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
@@ -106,6 +107,7 @@ export async function startLeader(options: LeaderOptions): Promise<Leader> {
   const ports = {
     archives: noArchives,
     lastPoll: () => undefined,
+    coversLaterVolumes,
     waitForHome: () => undefined,
     ...mergeParts(running, 'ports'),
   } as unknown as Ports;
