@@ -150,7 +150,8 @@ const rollouts: Record<string, Row> = {
     prepare: 'only',
     counterpart: 'up',
     orion: 'up',
-    check: '[ ! -e "$DATA/started" ]',
+    // On Podman, Compose may start the container again.
+    check: `either true '[ ! -e "$DATA/started" ]'`,
   },
   variable: {
     prepare: 'only; echo "THEME=$RUN" > "$STACK/.env"',

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { MiB } from '../../src/lib/limits.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
 import { versionText } from '../../src/views/explain/history-text.ts';
 import { orion } from '../cli/terminal.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
@@ -89,7 +90,7 @@ journey(
         const started = rig.cli('volume', 'backup', 'notes');
         const processes = await rig.cluster.until('the holder runs restic', () => {
           const list = execFileSync('ps', ['-eww', '-o', 'pid=,ppid=,args='], { encoding: 'utf8' });
-          const helper = new RegExp(`(\\d+) +${holder.pid} .*restic-main`).exec(list)?.[1];
+          const helper = new RegExp(`(\\d+) +${holder.pid} .*${helperPath('restic')}`).exec(list)?.[1];
           return list.includes(` ${helper} restic `) && list;
         });
         expect(showsSecrets(processes)).toBe(false);
