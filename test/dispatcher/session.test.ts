@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type AddressInfo } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { limits } from '../../src/lib/limits.ts';
@@ -11,6 +12,7 @@ import {
   clock,
   events,
   FakeAgent,
+  gateway,
   held,
   hello,
   joined,
@@ -171,6 +173,25 @@ describe('opening a session', () => {
     await agent.next('redirect');
     await agent.closed;
     expect(agent.received).toHaveLength(1);
+  });
+
+  test('a lease that lapses before and during the registration only delays the welcome', async () => {
+    const apply = held();
+    peer.term = undefined;
+    const agent = await new FakeAgent().open();
+    agent.say(hello('n1'));
+    await until(() => gateway.sessions === 1);
+    const renew = async (isDone) => {
+      peer.term = 3;
+      await until(() => (clock.advance(limits.leaderRetryMs), isDone()));
+    };
+    await renew(() => peer.proposed.length === 1);
+    peer.term = undefined;
+    apply();
+    await setImmediate();
+    expect(agent.received).toEqual([]);
+    await renew(() => agent.received.length > 0);
+    expect(agent.received[0]).toMatchObject({ type: 'welcome' });
   });
 
   test.each([

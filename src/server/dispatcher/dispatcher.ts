@@ -220,9 +220,8 @@ export class Dispatcher implements LogSource, SessionHost {
 
   /** Starts a session on an open connection. `agent`: the facts taken from the connection. */
   accept(socket: WebSocket, agent: Pick<Session, 'capabilities' | 'build' | 'address' | 'node'>): void {
-    const term = this.controlPlane.controlTerm();
-    const session = new Session(this, socket, { ...agent, term: term ?? 0 });
-    if (term === undefined || term !== this.#term) return session.redirect();
+    const session = new Session(this, socket, { ...agent, term: this.#term ?? 0 });
+    if (this.#term === undefined) return session.redirect();
     if (isTooOld(agent.capabilities)) return session.refuse(tooOldReason(agent.build.version)); // G5
     if (this.#sessions.size >= dispatcherLimits.agentSessionsMax) return session.refuse('too many agents'); // G3
     this.#sessions.add(session);

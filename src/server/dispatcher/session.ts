@@ -1,8 +1,8 @@
 // One agent's connection to the leader, from hello to close.
 // Owns: the socket and its messages. Does not own: which sessions are admitted (dispatcher.ts).
 // S1. A session belongs to one term: it closes when the peer's control term ends, and nothing is sent under
-//     another. While the lease of that term lapses briefly, the session waits, and then sends the complete
-//     set.
+//     another. While the lease of that term lapses briefly, as on a leader that is busy after a boot, the
+//     session waits. It then registers its agent, or sends the complete set.
 // S2. Assignments are sent only after the agent's registration is applied: first the complete set, then
 //     changes.
 // S3. An agent's messages affect only its own node, whatever they contain.
@@ -439,6 +439,18 @@ export class Session implements AgentSession {
     const refusal = await this.#host.claim(this, agent);
     if (this.isClosed) return;
     if (refusal !== undefined) return this.refuse(refusal);
+    this.#withLease(() => void this.#enter(hello, agent, reports));
+  }
+
+  /** Runs `step` as soon as the peer has the lease of this term, unless the session ends first (S1). */
+  #withLease(step: () => void): void {
+    const { controlPlane, clock } = this.#host;
+    if (this.isClosed) return;
+    if (controlPlane.controlTerm() === this.term) step();
+    else clock.after(limits.leaderRetryMs, () => this.#withLease(step));
+  }
+
+  async #enter(hello: Hello, agent: AgentIdentity, reports: ReportQueue): Promise<void> {
     try {
       const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
       const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
@@ -453,12 +465,12 @@ export class Session implements AgentSession {
         ...(facts !== undefined && { facts }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });
-      this.#host.pacer.take(() => {
-        if (this.#state.kind !== 'registering') return; // it ended meanwhile
+      const respond = (): void => {
         if (result.kind === 'refused') this.refuse(result.message);
         else if (this.#hasLostCredentials) this.refuse(removedReason);
         else this.#welcome(agent, reports);
-      });
+      };
+      this.#host.pacer.take(() => this.#withLease(respond));
     } catch (error) {
       this.#host.log({ node: agent.nodeId, error: messageOf(error) }, 'a node could not be registered');
       this.redirect();
@@ -488,7 +500,6 @@ export class Session implements AgentSession {
 
   #welcome(agent: AgentIdentity, reports: ReportQueue): void {
     const { controlPlane } = this.#host;
-    if (controlPlane.controlTerm() !== this.term) return this.redirect(); // S1
     const { view, epoch } = controlPlane;
     const peers = [...controlPlane.peerApis()];
     const takeover = view.security.takeover?.own;
