@@ -1,7 +1,8 @@
 // The runtimes and hardware that this node reports to the leader. They are rescanned periodically, so new software is usable
-// without a restart.
+// without a restart. After a boot, the container engine may need longer than the agent, so the first scans follow each other soon.
 
 import { isDeepStrictEqual } from 'node:util';
+import { backoffMs } from '../../src/lib/backoff.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { readSubnets } from '../../src/platform/engine/subnets.ts';
@@ -11,6 +12,9 @@ import { findIsolationProblem } from '../network/isolation-support.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import { findSyncProblem, findWeaknesses } from '../volumes/devices/support.ts';
+
+/** The delay of the next scan while the engine does not respond. It doubles up to the regular interval. */
+const engineRetryMs = 250;
 
 interface InventoryOptions extends Pick<SharedParts, 'directory' | 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
@@ -30,6 +34,8 @@ export class Inventory {
   /** In the last hello. */
   #reported = '';
   #reportedDevices: readonly string[] = [];
+  /** The scans in a row that have found a problem of the engine. */
+  #failedScans = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -72,7 +78,13 @@ export class Inventory {
 
   #wait(): void {
     if (this.#isClosed) return;
-    this.#timer = setTimeout(() => void this.#rescan(), this.#options.timing.lookMs);
+    const { runtimes, timing } = this.#options;
+    this.#failedScans = runtimes.container.problem === undefined ? 0 : this.#failedScans + 1;
+    const delayMs =
+      this.#failedScans === 0
+        ? timing.lookMs
+        : backoffMs(this.#failedScans, 1, { baseMs: engineRetryMs, maxMs: timing.lookMs });
+    this.#timer = setTimeout(() => void this.#rescan(), delayMs);
   }
 
   async #rescan(): Promise<void> {

@@ -1,8 +1,9 @@
 // The runtimes that a workload may name: each is tested where it is installed, and seen to be skipped where it is not.
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Runtime, RuntimeOptions } from '../../agent/runtimes/runtime.ts';
 import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import { until } from '../e2e/until.ts';
@@ -103,4 +104,17 @@ test('a leader hears of versions that are installed later', async () => {
   );
   expect(hello.runtimes).toContain('wasm');
   expect(hello.facts?.runtimes).toContainEqual({ name: 'node', version: '7.8.9' });
+});
+
+test('a leader hears of an engine that starts after the agent, long before the next regular scan', async () => {
+  const socket = join(temporaryDirectory(), 'docker.sock');
+  vi.stubEnv('CONTAINER_HOST', `unix://${socket}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const leader = await gateway();
+  await agentFor(leader, { timing: { ...quick, lookMs: 3_600_000 } });
+  const first = await until('a hello', () => leader.hellos[0]);
+  expect(first.facts?.engineProblem).toContain('does not listen');
+  const engine = createServer((_request, response) => response.end('[]')).listen(socket);
+  onTestFinished(() => void engine.close());
+  await until('another one', () => leader.hellos.some(({ runtimes }) => runtimes.includes('container')));
 });
