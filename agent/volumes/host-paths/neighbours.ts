@@ -48,6 +48,9 @@ function pinOverlaps(pin: string, path: string, table: readonly FileSystem[]): b
 
 export async function readNeighbours(engine: Engine): Promise<(path: Path) => Neighbours> {
   const all = await listContainers(engine);
+  const running = all.flatMap((one) =>
+    one.State === 'running' ? { id: one.Id, sources: sourcesOf(one) } : [],
+  );
   const table = readMountTable();
   const docker = resolved(dockerSocket);
   const ofEngine =
@@ -61,9 +64,7 @@ export async function readNeighbours(engine: Engine): Promise<(path: Path) => Ne
         ? pinOverlaps(source, path.path, table)
         : overlaps(source, path.path);
     return {
-      containers: all
-        .flatMap((one) => (one.State === 'running' && sourcesOf(one).some(mayShow) ? one.Id : []))
-        .toSorted(),
+      containers: running.flatMap(({ id, sources }) => (sources.some(mayShow) ? id : [])).toSorted(),
       rival:
         rival === undefined ? ofEngine : `the container ${nameOf(rival)} could write there, too: remove it`,
     };

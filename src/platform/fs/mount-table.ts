@@ -38,8 +38,16 @@ export const isNetwork = (system: FileSystem): boolean =>
 export const mayHang = (system: FileSystem): boolean =>
   isNetwork(system) || isFuse(system) || system.type === 'autofs';
 
+/** The table is polled, and seldom changes. */
+let last = { mountInfo: '', table: [] as readonly FileSystem[] };
+
 /** Parses `/proc/self/mountinfo` (proc(5)). Empty on a system without it. The snapshots in `.zfs` are left out: they come and go. */
-export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] =>
+export function readMountTable(mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] {
+  if (mountInfo !== last.mountInfo) last = { mountInfo, table: parse(mountInfo) };
+  return last.table;
+}
+
+const parse = (mountInfo: string): readonly FileSystem[] =>
   mountInfo.split('\n').flatMap((line) => {
     const fields = line.split(' ');
     const [id = '', , device = '', root = '', point, options = ''] = fields;
