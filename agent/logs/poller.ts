@@ -57,12 +57,14 @@ export class Poller {
     const activePeriods = this.#isHurried ? hurriedPeriods : 1;
     this.#isHurried = false;
     const periods = this.#isResting ? quietPeriods : activePeriods;
-    this.#timer = setTimeout(() => this.#tick(), this.#periodMs * periods);
+    this.#timer = setTimeout(() => this.#tick(), this.#periodMs * periods).unref();
   }
 
   #watch(): void {
     try {
-      this.#watcher ??= watch(this.#directory, () => this.wake()).on('error', () => this.wake());
+      this.#watcher ??= watch(this.#directory, { persistent: false }, () => this.wake()).on('error', () =>
+        this.wake(),
+      );
     } catch {
       // The machine may have no inotify watches left. Polls then keep their pace.
     }

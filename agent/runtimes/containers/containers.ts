@@ -925,9 +925,9 @@ export class Containers {
     return (await this.#engine.isPodman()) ? [marking, ...ownUlimits()] : [marking];
   }
 
-  /** See log-entries.ts. */
+  /** See log-files.ts. */
   async #logPathOf(container: string): Promise<string | undefined> {
-    const { LogPath = '' } = (await this.#engine.isPodman()) ? await this.#stateOf(container) : {};
+    const { LogPath = '' } = await this.#stateOf(container);
     try {
       fs.accessSync(LogPath, fs.constants.R_OK);
       return LogPath;

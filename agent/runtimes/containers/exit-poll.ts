@@ -23,7 +23,7 @@ export class ExitPoll {
     });
   }
 
-  /** An exit is likely: the container got a signal, or its output has ended. */
+  /** An exit is likely: the container got a signal, or the engine has reported it. */
   hurry(): void {
     this.#eagerLeft = eagerPolls;
     clearTimeout(this.#timer);

@@ -1,6 +1,6 @@
 // Watches a container from start to exit: copies its output to the replica's log, and records its exit in the run file.
 //
-// The engine's wait endpoint is not used, because Podman 4.3 spends a thirtieth of a core on each container that is waited for.
+// It polls the process. Only Docker is also asked to wait, because Podman 4.3 spends a thirtieth of a core on each such request.
 
 import { unrefClock } from '../../../src/lib/clock.ts';
 import { isErrno } from '../../../src/lib/errors.ts';
@@ -67,10 +67,10 @@ export class LiveContainer {
   /** Resolves when its exit status and all its output are known, or cannot be found out. */
   readonly over: Promise<void>;
   readonly #poll = new ExitPoll();
+  readonly #dropping = new AbortController();
   #isStopping = false;
   #isOver = false;
   #end: ContainerEnd | undefined;
-  #isDropped = false;
   /** The machine's count, as of a few seconds ago. */
   #memoryKills: number;
 
@@ -81,7 +81,8 @@ export class LiveContainer {
     this.handle = options.handle;
     this.#options = options;
     this.#memoryKills = options.run.memoryKills ?? 0;
-    options.logs.follow(() => this.#poll.hurry());
+    options.logs.follow();
+    this.#hurryAtExit().catch(() => {}); // The poll notices the exit anyway.
     this.over = this.#watch();
   }
 
@@ -106,8 +107,21 @@ export class LiveContainer {
 
   /** Its replica was removed, so no more files are written for it. */
   drop(): void {
-    this.#isDropped = true;
+    this.#dropping.abort();
     this.#options.logs.stop();
+  }
+
+  async #hurryAtExit(): Promise<void> {
+    const { engine, container } = this.#options;
+    if (await engine.isPodman()) return;
+    const { signal } = this.#dropping;
+    await engine.perform({
+      method: 'POST',
+      path: `/containers/${container}/wait`,
+      isBackground: true,
+      signal,
+    });
+    this.#poll.hurry();
   }
 
   async #watch(): Promise<void> {
@@ -128,7 +142,8 @@ export class LiveContainer {
     const end = exit !== undefined && (await this.#isCutShort(exit)) ? undefined : exit;
     this.#end = end;
     try {
-      if (end !== undefined && !this.#isDropped) writeRun(runFile, { ...run, process: handle, end });
+      if (end !== undefined && !this.#dropping.signal.aborted)
+        writeRun(runFile, { ...run, process: handle, end });
     } catch {
       // The disk is full. This agent still knows the exit status.
     }
@@ -158,7 +173,7 @@ export class LiveContainer {
   /** Retries until the engine responds, the container is gone, or the timeout passes. */
   async #retry<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
     const endMs = performance.now() + agentLimits.containerEndMs;
-    while (performance.now() < endMs && !this.#isDropped) {
+    while (performance.now() < endMs && !this.#dropping.signal.aborted) {
       try {
         const response = await ask();
         if (response !== undefined) return response;

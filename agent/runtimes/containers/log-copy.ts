@@ -3,14 +3,15 @@
 // L1. The engine streams output while the container runs. After it exits, one more request completes the log.
 // L2. The engine's buffer is bounded (container-body.ts). If a container exceeds it while no agent runs, the oldest output is
 //     lost.
-// L3. Docker decodes its whole buffer to find a second, which would delay each stop and restart. It finds the last entries at once,
+// L3. Through its API, Docker decodes its whole buffer to find a second, which would delay each stop and restart. It finds the last entries at once,
 //     and those usually show that nothing is missing.
 
 import { statSync } from 'node:fs';
 import { unrefClock } from '../../../src/lib/clock.ts';
 import { sleep } from '../../../src/lib/until.ts';
 import { isStatus, type Engine } from '../../../src/platform/engine/engine.ts';
-import { type Batch, entriesOfFile, entriesOfStream, type Entry } from './log-entries.ts';
+import { type Batch, entriesOfStream, type Entry } from './log-entries.ts';
+import { entriesOfFile } from './log-files.ts';
 import { type LogPosition, LogPositionFile } from './log-position.ts';
 
 /** Interval between attempts to reach the engine. */
@@ -22,7 +23,7 @@ export interface LogCopyOptions {
   readonly engine: Engine;
   /** Its id. */
   readonly container: string;
-  /** Podman's own log file, if the agent may read it (log-entries.ts). */
+  /** The engine's own log file, if the agent may read it (log-files.ts). */
   readonly logPath: string | undefined;
   readonly hasTerminal: boolean;
   readonly logFile: string;
@@ -43,9 +44,9 @@ export class LogCopy {
     this.#file = new LogPositionFile(options.positionFile);
   }
 
-  /** Copies the output while the container runs (L1). `onEnd` is called when the engine ends its stream. */
-  follow(onEnd: () => void): void {
-    this.#followed = this.#follow(onEnd);
+  /** Copies the output while the container runs (L1). */
+  follow(): void {
+    this.#followed = this.#follow();
   }
 
   stop(): void {
@@ -63,12 +64,11 @@ export class LogCopy {
     if (await mayHaveMore(this.#options, second, this.#lastLine)) await this.#read(false);
   }
 
-  async #follow(onEnd: () => void): Promise<void> {
+  async #follow(): Promise<void> {
     const { signal } = this.#following;
     while (!signal.aborted) {
       try {
         await this.#read(true);
-        onEnd();
       } catch (error) {
         if (isStatus(error, 404)) return; // The container was removed externally.
       }
@@ -150,6 +150,7 @@ export async function endOfOutput(source: Source): Promise<LogPosition> {
 
 /** Entries of the two streams may be slightly out of order. Older ones do not change the position's second. */
 function positionAfter({ second, entries, total }: LogPosition, entry: Entry): LogPosition {
-  if (entry.second > second) return { second: entry.second, entries: 1, total: total + 1 };
+  if (entry.second !== undefined && entry.second > second)
+    return { second: entry.second, entries: 1, total: total + 1 };
   return { second, entries: entries + (entry.second === second ? 1 : 0), total: total + 1 };
 }

@@ -45,7 +45,7 @@ test.each([
   new LogPositionFile(positionFile).begin();
   const { source, scans } = engineWith(lines, streamed, isPodman);
   const copy = new LogCopy({ ...source, logFile, positionFile });
-  await new Promise<void>((resolve) => copy.follow(resolve));
+  copy.follow();
   await copy.complete();
   expect(readFileSync(logFile, 'utf8')).toBe(lines.map((one) => one.split(' ')[1]).join(''));
   expect(scans).toHaveLength(scanCount);

@@ -1,0 +1,65 @@
+// Docker's log files, which the test writes and rotates as Docker does.
+
+import { appendFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { entriesOfFile } from '../../../agent/runtimes/containers/log-files.ts';
+import { tempDirectory } from '../../storage/temp-directory.ts';
+
+async function dockerLog() {
+  const path = join(await tempDirectory(), 'c-json.log');
+  writeFileSync(path, '');
+  const time = '2020-01-01T00:00:00.123456789Z';
+  return {
+    path,
+    write: (log: string) => appendFileSync(path, `${JSON.stringify({ log, stream: 'stdout', time })}\n`),
+    end: () => ({ inode: statSync(path).ino, offset: statSync(path).size }),
+    rotate() {
+      renameSync(path, `${path}.1`);
+      writeFileSync(path, '');
+    },
+  };
+}
+
+async function textOf(batches: ReturnType<typeof entriesOfFile>, last?: string): Promise<string> {
+  let text = '';
+  while (last === undefined || !text.endsWith(last)) {
+    const { done, value } = await batches.next();
+    if (done === true) break;
+    text += value.entries.map((entry) => entry.text).join('');
+  }
+  return text;
+}
+
+test('a follower gets each line once, also if it misses a rotation', async () => {
+  const log = await dockerLog();
+  const following = new AbortController();
+  log.write('earlier\n');
+  const batches = entriesOfFile(log.path, log.end(), following.signal);
+  onTestFinished(async () => {
+    following.abort();
+    await batches.return(undefined);
+  });
+  log.write('größe\n');
+  expect(await textOf(batches, '\n')).toBe('größe\n');
+  for (const round of [1, 2, 3]) {
+    log.write('a\n');
+    log.rotate();
+    log.write('b\n');
+    log.rotate();
+    log.write(`${round}\n`);
+    expect(await textOf(batches, `${round}\n`)).toBe(`a\nb\n${round}\n`);
+  }
+});
+
+test('the next agent continues in the file that was rotated meanwhile, and skips a damaged line', async () => {
+  const log = await dockerLog();
+  log.write('copied\n');
+  const start = log.end();
+  log.write('a part, ');
+  log.rotate();
+  log.write('and the rest\n');
+  appendFileSync(log.path, '\0\0\0{"log":"cut\n');
+  log.write('last\n');
+  expect(await textOf(entriesOfFile(log.path, start))).toBe('a part, and the rest\nlast\n');
+});
