@@ -9,7 +9,13 @@ import { hasProc } from '../runtimes/process/process-table.ts';
 
 const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : '');
 
-export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
+let parsed: { readonly text: string; readonly points: ReadonlySet<string> } | undefined;
+
+export function ownMountPoints(): ReadonlySet<string> {
+  const text = ownMountInfo();
+  if (parsed?.text !== text) parsed = { text, points: mountPointsIn(text) };
+  return parsed.points;
+}
 
 /** A mount point of /etc/fstab at or above `path`, on which nothing is mounted. */
 export function absentMountPointOf(path: string, fstab = '/etc/fstab'): string | undefined {

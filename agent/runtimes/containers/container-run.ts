@@ -16,8 +16,9 @@ export interface ContainerRun {
   readonly container?: string;
   /** Of a container that is restarted: when its previous run began, in the engine's words. */
   readonly startedBefore?: string;
-  /** See log-copy.ts. */
+  /** See log-files.ts. An agent of 0.5.0, as after a rollback, reads the first in Podman's format. */
   readonly logPath?: string;
+  readonly dockerLogPath?: string;
   readonly process?: Handle;
   /** The machine's count of OOM kills before the container started. */
   readonly memoryKills?: number;

@@ -580,7 +580,7 @@ export class ContainerRuntime implements Runtime {
       logs: new LogCopy({
         engine: this.engine,
         container,
-        logPath: run.logPath,
+        logPath: run.logPath ?? run.dockerLogPath,
         hasTerminal: hasTerminal(workload),
         logFile: this.#options.logFileOf(assignmentId),
         positionFile: this.#containers.positionFileOf(assignmentId),

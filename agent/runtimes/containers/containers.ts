@@ -244,7 +244,16 @@ export class Containers {
       ...(healthcheck !== undefined && { healthcheck }),
     });
     const [parts, fixed] = [partsOf(assigned.attachment), fixedAddressesOf(assigned)];
-    const run = { format: 1, boot: bootId, ...created, parts, fixed, memoryKills: memoryKills() } as const;
+    const log = created.startedBefore === undefined ? {} : await this.#logOf(container);
+    const run = {
+      format: 1,
+      boot: bootId,
+      ...created,
+      ...log,
+      parts,
+      fixed,
+      memoryKills: memoryKills(),
+    } as const;
     begin(run);
     const position =
       created.startedBefore === undefined
@@ -252,7 +261,7 @@ export class Containers {
         : await endOfOutput({
             engine: this.#engine,
             container,
-            logPath: await this.#logPathOf(container),
+            logPath: log.logPath ?? log.dockerLogPath,
             hasTerminal: hasTerminal(workload),
           });
     new LogPositionFile(this.positionFileOf(assignmentId)).begin(position);
@@ -263,11 +272,11 @@ export class Containers {
       const warnings = [...run.warnings, ...((await lan?.checkLans(lans)) ?? [])];
       if (kept !== undefined) openGate(this.#options.secrets.filesOf(kept.id));
       await this.#start(container, inputOf(workload));
-      const logPath = await this.#logPathOf(container);
+      const startedLog = created.startedBefore === undefined ? await this.#logOf(container) : log;
       const process = await this.#identify(assigned, container);
       const bridge = lan && this.#bridgeOf(assigned);
       warnings.push(...((await lan?.settleLans(process, lans, bridge)) ?? []));
-      const started = { ...run, process, warnings, ...(logPath !== undefined && { logPath }) };
+      const started = { ...run, ...startedLog, process, warnings };
       begin(started);
       return started;
     } catch (error) {
@@ -926,14 +935,15 @@ export class Containers {
   }
 
   /** See log-files.ts. */
-  async #logPathOf(container: string): Promise<string | undefined> {
-    const { LogPath = '' } = await this.#stateOf(container);
+  async #logOf(container: string): Promise<Pick<ContainerRun, 'logPath' | 'dockerLogPath'>> {
+    const { LogPath = '', HostConfig } = await this.#stateOf(container);
+    if (HostConfig?.LogConfig?.Config?.compress === 'true') return {}; // From Docker's daemon.json.
     try {
       fs.accessSync(LogPath, fs.constants.R_OK);
-      return LogPath;
     } catch {
-      return undefined;
+      return {};
     }
+    return (await this.#engine.isPodman()) ? { logPath: LogPath } : { dockerLogPath: LogPath };
   }
 
   #stateOf(container: string): Promise<ContainerState> {

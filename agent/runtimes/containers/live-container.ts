@@ -29,7 +29,10 @@ export interface ContainerState {
   /** Its id. */
   readonly Image: string;
   readonly Config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> | null };
-  readonly HostConfig?: { readonly ExtraHosts?: readonly string[] | null };
+  readonly HostConfig?: {
+    readonly ExtraHosts?: readonly string[] | null;
+    readonly LogConfig?: { readonly Config?: { readonly compress?: string } | null };
+  };
   readonly Mounts?: readonly {
     readonly Type: string;
     readonly Name?: string;

@@ -11,7 +11,7 @@ import { unrefClock } from '../../../src/lib/clock.ts';
 import { sleep } from '../../../src/lib/until.ts';
 import { isStatus, type Engine } from '../../../src/platform/engine/engine.ts';
 import { type Batch, entriesOfStream, type Entry } from './log-entries.ts';
-import { entriesOfFile } from './log-files.ts';
+import { endOf, entriesOfFile } from './log-files.ts';
 import { type LogPosition, LogPositionFile } from './log-position.ts';
 
 /** Interval between attempts to reach the engine. */
@@ -137,10 +137,7 @@ async function mayHaveMore(source: Source, second: number, lastLine?: Buffer): P
 export async function endOfOutput(source: Source): Promise<LogPosition> {
   const { engine, container, logPath, hasTerminal } = source;
   let position: LogPosition = { second: Math.floor(Date.now() / 1_000), entries: 0, total: 0 };
-  if (logPath !== undefined) {
-    const { ino: inode, size: offset } = statSync(logPath);
-    return { ...position, place: { inode, offset } };
-  }
+  if (logPath !== undefined) return { ...position, place: endOf(statSync(logPath)) };
   if (!(await mayHaveMore(source, position.second))) return position;
   const path = logsSince(container, position.second);
   for await (const { entries } of entriesOfStream(await engine.open({ path }), hasTerminal))
@@ -150,7 +147,6 @@ export async function endOfOutput(source: Source): Promise<LogPosition> {
 
 /** Entries of the two streams may be slightly out of order. Older ones do not change the position's second. */
 function positionAfter({ second, entries, total }: LogPosition, entry: Entry): LogPosition {
-  if (entry.second !== undefined && entry.second > second)
-    return { second: entry.second, entries: 1, total: total + 1 };
+  if (entry.second > second) return { second: entry.second, entries: 1, total: total + 1 };
   return { second, entries: entries + (entry.second === second ? 1 : 0), total: total + 1 };
 }

@@ -5,14 +5,16 @@ import type { Readable } from 'node:stream';
 import { Frames } from './frames.ts';
 
 export interface Entry {
-  /** Since 1970. Only from the engine, which seeks by it. */
-  readonly second?: number;
+  /** Since 1970. */
+  readonly second: number;
   readonly text: Buffer;
 }
 
 /** Where in a file entries end. */
 export interface FilePlace {
   readonly inode: number;
+  /** When the file was created, since a later one may get its inode. */
+  readonly bornMs?: number;
   readonly offset: number;
 }
 
@@ -28,14 +30,13 @@ const space = 0x20;
 /** The length of a timestamp such as `2026-12-22T12:20:47`. */
 const secondChars = 19;
 
-/** Reads the second of the timestamp at an offset. Neighbours mostly have the same one, and parsing takes most of the time. */
-function createSecondReader(): (bytes: Buffer, at: number) => number {
-  let known = '';
+/** Reads the second of a timestamp. Neighbours mostly have the same one, and parsing takes most of the time. */
+export function createSecondReader(): (time: string) => number {
+  let known: string | undefined;
   let second = 0;
-  return (bytes, at) => {
-    const start = bytes.toString('latin1', at, at + secondChars);
-    if (start !== known)
-      second = Math.floor(Date.parse(bytes.toString('latin1', at, bytes.indexOf(space, at))) / 1_000) || 0;
+  return (time) => {
+    const start = time.slice(0, secondChars);
+    if (start !== known) second = Math.floor(Date.parse(time) / 1_000) || 0;
     known = start;
     return second;
   };
@@ -51,12 +52,12 @@ async function* entriesOfFrames(stream: Readable): AsyncGenerator<Batch> {
 }
 
 function batchOf(lines: readonly Buffer[]): Batch {
-  const secondAt = createSecondReader();
+  const secondOf = createSecondReader();
   return {
-    entries: lines.map((line) => ({
-      second: secondAt(line, 0),
-      text: line.subarray(line.indexOf(space) + 1),
-    })),
+    entries: lines.map((line) => {
+      const timeEnd = line.indexOf(space);
+      return { second: secondOf(line.toString('latin1', 0, timeEnd)), text: line.subarray(timeEnd + 1) };
+    }),
     lastLine: lines.at(-1),
   };
 }

@@ -3,12 +3,12 @@
 // The API is not enough. Both engines read their files more slowly than they write them, and skip unsent entries when they rotate one.
 // That leaves gaps in the log of a busy program.
 
-import { existsSync, statSync } from 'node:fs';
+import { fstatSync, type Stats, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { parseJson } from '../../../src/lib/json.ts';
 import { Poller } from '../../logs/poller.ts';
-import { type Batch, type Entry, type FilePlace } from './log-entries.ts';
+import { type Batch, createSecondReader, type Entry, type FilePlace } from './log-entries.ts';
 
 const space = 0x20;
 const newline = 0x0a;
@@ -20,9 +20,18 @@ const pieceBytes = { few: 16 * 1_024, many: 256 * 1_024 };
 /** Undefined for a moment while Docker rotates the file. */
 const inodeOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.ino;
 
+export const endOf = ({ ino, birthtimeMs, size }: Stats): FilePlace => ({
+  inode: ino,
+  bornMs: Math.floor(birthtimeMs),
+  offset: size,
+});
+
+const isInSameFile = (place: FilePlace | undefined, { inode, bornMs }: FilePlace): place is FilePlace =>
+  place?.inode === inode && (place.bornMs ?? bornMs) === bornMs;
+
 /**
  * The entries after `start`, or all if `start` is in a file that is gone. Without `signal` it ends with the current content. With it,
- * it follows the file across rotations until aborted.
+ * it follows the file across rotations until aborted, and then still reads the open file to its end.
  */
 export async function* entriesOfFile(
   path: string,
@@ -30,23 +39,31 @@ export async function* entriesOfFile(
   signal?: AbortSignal,
 ): AsyncGenerator<Batch> {
   const parse = path.endsWith('-json.log') ? parseDockerLines : parsePodmanLines;
-  const rotated = `${path}.1`; // Only Docker keeps the previous file.
-  const isCurrent = start !== undefined && start.inode === inodeOf(path);
-  let file = await open(isCurrent || !existsSync(rotated) ? path : rotated);
+  let file = await openEither(path, () => !isInSameFile(start, endOf(statSync(path))));
   try {
     for (let from = start; ; from = undefined) {
-      const { ino: inode } = await file.stat();
-      const place = { inode, offset: from?.inode === inode ? from.offset : 0 };
+      const end = endOf(await file.stat());
+      const place = { ...end, offset: isInSameFile(from, end) ? from.offset : 0 };
       for await (const { lines, offset } of linesOf(file, path, place, signal))
-        yield { entries: parse(lines), place: { inode, offset } };
-      if (inodeOf(path) === inode || signal?.aborted === true) return;
-      // The open file keeps its inode from being reused.
-      const next = await open((inodeOf(rotated) ?? inode) === inode ? path : rotated);
+        yield { entries: parse(lines), place: { ...place, offset } };
+      if (inodeOf(path) === end.inode || signal?.aborted === true) return;
+      const next = await openEither(path, (inode) => inode !== end.inode); // The open file keeps its inode from being reused.
       await file.close();
       file = next;
     }
   } finally {
     await file.close();
+  }
+}
+
+/** Opens the previous file if that is unread, or else the current one. Only Docker keeps the previous one. */
+async function openEither(path: string, isUnread: (inode: number) => boolean): Promise<FileHandle> {
+  const previous = `${path}.1`;
+  for (;;) {
+    const inode = inodeOf(previous);
+    const file = await open(inode !== undefined && isUnread(inode) ? previous : path);
+    if (inodeOf(previous) === inode) return file;
+    await file.close(); // A rotation came in between.
   }
 }
 
@@ -59,8 +76,10 @@ async function* linesOf(
 ): AsyncGenerator<{ readonly lines: Buffer; readonly offset: number }> {
   const few = Buffer.allocUnsafe(pieceBytes.few);
   let piece = few;
-  while (signal?.aborted !== true) {
-    const isReplaced = (inodeOf(path) ?? inode) !== inode; // Before the read, which then finds the end.
+  for (;;) {
+    // Before the read, which then finds the end.
+    const isLast = signal === undefined || signal.aborted || (inodeOf(path) ?? inode) !== inode;
+    if (fstatSync(file.fd).size < offset) offset = 0; // A user has emptied it.
     const { bytesRead } = await file.read(piece, 0, piece.length, offset);
     const end = piece.subarray(0, bytesRead).lastIndexOf(newline) + 1;
     const readTo = offset + bytesRead;
@@ -70,7 +89,7 @@ async function* linesOf(
     const isFull = bytesRead === piece.length;
     piece = isFull ? Buffer.allocUnsafe(pieceBytes.many) : few;
     if (isFull) continue;
-    if (isReplaced || signal === undefined) return;
+    if (isLast) return;
     await untilChanged(path, { inode, offset: readTo }, signal);
   }
 }
@@ -104,9 +123,11 @@ function endsAt(path: string, { inode, offset }: FilePlace): boolean {
 /** One JSON object for each entry. A power cut may leave a damaged line, which is skipped. */
 function parseDockerLines(bytes: Buffer): readonly Entry[] {
   const entries: Entry[] = [];
+  const secondOf = createSecondReader();
   for (const line of bytes.toString('utf8', 0, bytes.length - 1).split('\n')) {
-    const log = (parseJson(line) as { log?: string } | undefined)?.log;
-    if (log !== undefined) entries.push({ text: Buffer.from(log) });
+    const entry = parseJson(line) as { readonly log?: string; readonly time: string } | undefined;
+    if (entry?.log !== undefined)
+      entries.push({ second: secondOf(entry.time), text: Buffer.from(entry.log) });
   }
   return entries;
 }
@@ -114,13 +135,14 @@ function parseDockerLines(bytes: Buffer): readonly Entry[] {
 /** `TIME STREAM F TEXT`: a whole line, or the end of one; with P instead of F, more of the line follows. */
 function parsePodmanLines(bytes: Buffer): readonly Entry[] {
   const entries: Entry[] = [];
+  const secondOf = createSecondReader();
   for (let at = 0; at < bytes.length;) {
     const end = bytes.indexOf(newline, at) + 1;
     const timeEnd = bytes.indexOf(space, at);
     const kindAt = bytes.indexOf(space, timeEnd + 1) + 1;
     const isWhole = bytes[kindAt] === 'F'.charCodeAt(0);
     const text = bytes.subarray(kindAt + 2, isWhole ? end : end - 1);
-    entries.push({ text });
+    entries.push({ second: secondOf(bytes.toString('latin1', at, timeEnd)), text });
     at = end;
   }
   return entries;

@@ -118,8 +118,6 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #isCopierWanted = false;
   #isReviewDue = false;
   #isUpdateDue = false;
-  /** Whether a replica may have started or stopped since the last update. Converted paths depend on that, and not on copies. */
-  #hasUseChanged = false;
   /** The names of the volumes that were copied since the last update. */
   readonly #copied = new Set<string>();
   #retry: NodeJS.Timeout | undefined;
@@ -299,7 +297,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   onAssignments(): void {
     this.#assignmentsMs = performance.now();
-    if (this.#ownership.owned.length > 0) this.#onUseChange();
+    if (this.#ownership.owned.length > 0) this.#scheduleUpdate();
   }
 
   /** Returns a reason to close the session, if any. */
@@ -341,13 +339,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   /** Called when a replica may have started or stopped using its volumes. */
   onUse(replica: Assigned): void {
-    if (this.#areSteady(volumeNamesOf(replica))) this.#onUseChange();
+    if (this.#areSteady(volumeNamesOf(replica))) this.#scheduleUpdate();
     else this.onChange();
-  }
-
-  #onUseChange(): void {
-    this.#hasUseChanged = true;
-    this.#scheduleUpdate();
   }
 
   #onCopied(names: readonly string[]): void {
@@ -379,8 +372,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (contents === undefined || !this.#areSteady(copied) || !this.#faults.confirms(copied))
       return this.#review();
     refreshLineages(this.#parts, contents, copied);
-    if (this.#hasUseChanged) this.paths.review();
-    this.#hasUseChanged = false;
+    this.paths.review();
     this.#report(contents);
   }
 

@@ -1,9 +1,9 @@
 // Docker's log files, which the test writes and rotates as Docker does.
 
-import { appendFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { entriesOfFile } from '../../../agent/runtimes/containers/log-files.ts';
+import { endOf, entriesOfFile } from '../../../agent/runtimes/containers/log-files.ts';
 import { tempDirectory } from '../../storage/temp-directory.ts';
 
 async function dockerLog() {
@@ -13,7 +13,7 @@ async function dockerLog() {
   return {
     path,
     write: (log: string) => appendFileSync(path, `${JSON.stringify({ log, stream: 'stdout', time })}\n`),
-    end: () => ({ inode: statSync(path).ino, offset: statSync(path).size }),
+    end: () => endOf(statSync(path)),
     rotate() {
       renameSync(path, `${path}.1`);
       writeFileSync(path, '');
@@ -23,12 +23,12 @@ async function dockerLog() {
 
 async function textOf(batches: ReturnType<typeof entriesOfFile>, last?: string): Promise<string> {
   let text = '';
-  while (last === undefined || !text.endsWith(last)) {
+  for (;;) {
     const { done, value } = await batches.next();
-    if (done === true) break;
+    if (done === true) return text;
     text += value.entries.map((entry) => entry.text).join('');
+    if (last !== undefined && text.endsWith(last)) return text;
   }
-  return text;
 }
 
 test('a follower gets each line once, also if it misses a rotation', async () => {
@@ -62,4 +62,27 @@ test('the next agent continues in the file that was rotated meanwhile, and skips
   appendFileSync(log.path, '\0\0\0{"log":"cut\n');
   log.write('last\n');
   expect(await textOf(entriesOfFile(log.path, start))).toBe('a part, and the rest\nlast\n');
+});
+
+test('a later file with the same inode is read from its start', async () => {
+  const log = await dockerLog();
+  log.write('a\n');
+  log.rotate();
+  log.write('b\n');
+  expect(await textOf(entriesOfFile(log.path, { ...log.end(), bornMs: 1 }))).toBe('a\nb\n');
+});
+
+test('a follower continues in a file that was emptied, and gets the end of a removed container', async () => {
+  const log = await dockerLog();
+  const following = new AbortController();
+  const batches = entriesOfFile(log.path, undefined, following.signal);
+  log.write('a long line\n');
+  expect(await textOf(batches, '\n')).toBe('a long line\n');
+  writeFileSync(log.path, '');
+  log.write('short\n');
+  expect(await textOf(batches, '\n')).toBe('short\n');
+  log.write('last\n');
+  rmSync(log.path);
+  following.abort();
+  expect(await textOf(batches)).toBe('last\n');
 });
