@@ -13,8 +13,8 @@ import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import { findSyncProblem, findWeaknesses } from '../volumes/devices/support.ts';
 
-/** The delay of the next scan while the engine does not respond. It doubles up to the regular interval. */
-const engineRetryMs = 250;
+/** The delay of a scan that is urgent. It doubles with each, up to the regular interval. */
+const urgentMs = 500;
 
 interface InventoryOptions extends Pick<SharedParts, 'directory' | 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
@@ -32,10 +32,10 @@ export class Inventory {
   #isolationProblem: string | undefined;
   #lans: MachineFacts['lans'];
   /** In the last hello. */
-  #reported = '';
+  #reported: string | undefined;
   #reportedDevices: readonly string[] = [];
-  /** The scans in a row that have found a problem of the engine. */
-  #failedScans = 0;
+  /** In a row. */
+  #urgentScans = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -79,11 +79,11 @@ export class Inventory {
   #wait(): void {
     if (this.#isClosed) return;
     const { runtimes, timing } = this.#options;
-    this.#failedScans = runtimes.container.problem === undefined ? 0 : this.#failedScans + 1;
-    const delayMs =
-      this.#failedScans === 0
-        ? timing.lookMs
-        : backoffMs(this.#failedScans, 1, { baseMs: engineRetryMs, maxMs: timing.lookMs });
+    // A session that is still opening ignores `onChange`.
+    const isUrgent = runtimes.container.problem !== undefined || this.#isOutdated;
+    const backoff = { baseMs: urgentMs, maxMs: timing.lookMs };
+    const delayMs = isUrgent ? backoffMs(this.#urgentScans, 1, backoff) : timing.lookMs;
+    this.#urgentScans = isUrgent ? this.#urgentScans + 1 : 0;
     this.#timer = setTimeout(() => void this.#rescan(), delayMs);
   }
 
@@ -91,8 +91,9 @@ export class Inventory {
     await this.#look().catch(() => {}); // If the scan fails, such as when no process can be started, the previous result stays valid.
     if (this.#isClosed) return;
     const { devices = [] } = this.#facts;
-    if (this.#current !== this.#reported) this.#options.onChange();
-    else if (!isDeepStrictEqual(devices, this.#reportedDevices)) this.#options.onDevices(devices);
+    if (this.#isOutdated) this.#options.onChange();
+    else if (this.#reported !== undefined && !isDeepStrictEqual(devices, this.#reportedDevices))
+      this.#options.onDevices(devices);
     this.#wait();
   }
 
@@ -108,6 +109,10 @@ export class Inventory {
     if (isRootless !== false) this.#lans = undefined;
     else if (this.#installed.includes('container'))
       this.#lans = await readSubnets(engine).then(findLans, () => this.#lans);
+  }
+
+  get #isOutdated(): boolean {
+    return this.#reported !== undefined && this.#reported !== this.#current;
   }
 
   /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */

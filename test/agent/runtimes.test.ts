@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Inventory } from '../../agent/fingerprint/inventory.ts';
 import type { Runtime, RuntimeOptions } from '../../agent/runtimes/runtime.ts';
 import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import { until } from '../e2e/until.ts';
@@ -104,6 +105,18 @@ test('a leader hears of versions that are installed later', async () => {
   );
   expect(hello.runtimes).toContain('wasm');
   expect(hello.facts?.runtimes).toContainEqual({ name: 'node', version: '7.8.9' });
+});
+
+test('scans before the first hello ask for no new one, since the session may not exist yet', async () => {
+  const onChange = vi.fn<() => void>();
+  const look = vi.fn<() => Promise<void>>(async () => {});
+  const container = { problem: 'Docker does not listen', isInstalled: async () => false };
+  const options = { machine: { look, facts: {} }, runtimes: { container }, timing: { lookMs: 10 }, onChange };
+  const inventory = new Inventory({ ...options, directory: temporaryDirectory() } as never);
+  onTestFinished(() => inventory.close());
+  await inventory.start();
+  await until('further scans', () => look.mock.calls.length > 2);
+  expect(onChange).not.toHaveBeenCalled();
 });
 
 test('a leader hears of an engine that starts after the agent, long before the next regular scan', async () => {

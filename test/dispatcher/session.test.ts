@@ -175,13 +175,24 @@ describe('opening a session', () => {
     expect(agent.received).toHaveLength(1);
   });
 
+  test('a node that is given up between its registration and its welcome must register again', async () => {
+    const apply = held();
+    const agent = await new FakeAgent().open();
+    agent.say(hello('n1'));
+    await until(() => peer.proposed.length === 1);
+    const node = nodeRow('n1');
+    peer.write({ after: { ...node, status: { ...node.status, state: 'down' as const } } });
+    apply();
+    await agent.next('redirect');
+  });
+
   test('a lease that lapses before and during the registration only delays the welcome', async () => {
     const apply = held();
     peer.term = undefined;
     const agent = await new FakeAgent().open();
     agent.say(hello('n1'));
     await until(() => gateway.sessions === 1);
-    const renew = async (isDone) => {
+    const renew = async (isDone: () => boolean) => {
       peer.term = 3;
       await until(() => (clock.advance(limits.leaderRetryMs), isDone()));
     };
@@ -288,7 +299,12 @@ describe('what breaks the protocol', () => {
     expect(agent.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
     expect(liveness).toEqual(['opened n1', 'opened n10', 'closed n1']);
     expect(other.isClosed).toBe(false);
-    await joined('n1', { running: [{ assignmentId: 'a-0', pid: 5, startedAt: 'x' }] });
+    const [apply, proposed] = [held(), peer.proposed.length];
+    const joining = joined('n1', { running: [{ assignmentId: 'a-0', pid: 5, startedAt: 'x' }] });
+    await until(() => peer.proposed.length > proposed);
+    peer.write({ before: down, after: node });
+    apply();
+    await joining;
     expect(peer.proposed.at(-1)).toMatchObject({ kind: 'node.register', node: 'n1', running: ['a-0'] });
   });
 

@@ -468,6 +468,8 @@ export class Session implements AgentSession {
       const respond = (): void => {
         if (result.kind === 'refused') this.refuse(result.message);
         else if (this.#hasLostCredentials) this.refuse(removedReason);
+        // L4 of control/liveness.ts
+        else if (this.#host.controlPlane.view.nodes.get(node)?.status.state === 'down') this.redirect();
         else this.#welcome(agent, reports);
       };
       this.#host.pacer.take(() => this.#withLease(respond));
