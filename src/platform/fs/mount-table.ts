@@ -38,13 +38,15 @@ export const isNetwork = (system: FileSystem): boolean =>
 export const mayHang = (system: FileSystem): boolean =>
   isNetwork(system) || isFuse(system) || system.type === 'autofs';
 
-/** The table is polled, and seldom changes. */
-let last = { mountInfo: '', table: [] as readonly FileSystem[] };
+/** The own table is polled, and seldom changes. */
+let own = { text: '', table: [] as readonly FileSystem[] };
 
 /** Parses `/proc/self/mountinfo` (proc(5)). Empty on a system without it. The snapshots in `.zfs` are left out: they come and go. */
-export function readMountTable(mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] {
-  if (mountInfo !== last.mountInfo) last = { mountInfo, table: parse(mountInfo) };
-  return last.table;
+export function readMountTable(mountInfo?: string): readonly FileSystem[] {
+  if (mountInfo !== undefined) return parse(mountInfo);
+  const text = readOr('/proc/self/mountinfo');
+  if (text !== own.text) own = { text, table: parse(text) };
+  return own.table;
 }
 
 const parse = (mountInfo: string): readonly FileSystem[] =>
