@@ -156,6 +156,14 @@ test('the only trusted node backs up without a copy, unless it misses the target
   await backups.pass(6);
   expect(backups.runs.at(-1)).toBe('backup data@n1');
 
+  // It is asked again if it has not responded.
+  model.silent.add('n1');
+  backups.request('backup');
+  await backups.pass(3);
+  model.silent.clear();
+  await backups.pass(6);
+  expect(backups.runs).toEqual(['backup data@n1', 'backup data@n1']);
+
   const runs = backups.runs.length;
   model.unmount('n1');
   backups.request('backup');

@@ -19,6 +19,8 @@ export class TargetModel {
   readonly unmounted = new Map<string, Directory>();
   /** Why restic fails on these nodes before it has looked. */
   readonly failures = new Map<string, string>();
+  /** The nodes whose agents fail to respond. */
+  readonly silent = new Set<string>();
   /** The part of the data whose check fails. */
   damagedPart: number | undefined;
   /** The part that each check has read. */
@@ -41,7 +43,8 @@ export class TargetModel {
     const ask = async (
       { request: type }: AgentCall,
       { create, subset }: { create?: boolean; subset?: { part: number } },
-    ): Promise<object> => {
+    ): Promise<object | undefined> => {
+      if (this.silent.has(node)) return undefined;
       const directory = this.at(node);
       if (type === 'backups.list')
         return { snapshots: directory.snapshots.map((snapshot) => ({ snapshot })) };

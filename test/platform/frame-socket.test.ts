@@ -1,8 +1,10 @@
 // Backpressure at the end of a tunnel.
 
+import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { writeTo } from '../../src/platform/tunnels/frame-socket.ts';
+import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts';
 
 test('the frames of many small files wait with one listener, so Node prints no warning', async () => {
   const stream = new PassThrough({ highWaterMark: 1 });
@@ -11,4 +13,22 @@ test('the frames of many small files wait with one listener, so Node prints no w
   stream.resume();
   await Promise.all(waits.flatMap((wait) => wait ?? []));
   expect(stream.listenerCount('drain')).toBe(0);
+});
+
+test('what a source has delivered before its reset is still sent', async () => {
+  const source = new PassThrough();
+  const sent: Buffer[] = [];
+  const unsent: (() => void)[] = [];
+  const send = (frame: Buffer, done: () => void) => (sent.push(frame.subarray(1)), unsent.push(done));
+  const socket = Object.assign(new EventEmitter(), { send });
+  const sending = new FrameSocket(socket as never, { onFrame() {}, onClose() {} }).sendAll('output', source);
+  for (const text of ['first, ', 'last']) {
+    source.write(text);
+    await setImmediate();
+  }
+  source.destroy(new Error('ECONNRESET'));
+  do await setImmediate();
+  while (unsent.splice(0).map((done) => done()).length > 0);
+  await sending;
+  expect(Buffer.concat(sent).toString()).toBe('first, last');
 });
