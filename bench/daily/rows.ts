@@ -18,7 +18,8 @@ export type NamedRow = Row & { readonly name: string };
 
 const tarInContainer = 'compose exec -T web busybox tar -C /data -c .';
 const hasSmallFiles = 'mkdir out; tar -C out -xf output; diff -r small out/small';
-const mirror = 'rsync -a --delete "$DATA/" "$OTHER::disk/mirror"';
+/** The files are new, so a search for equal blocks would only slow rsync down. */
+const mirror = 'rsync -a --whole-file --delete "$DATA/" "$OTHER::disk/mirror"';
 const isMirrored = `either 'holds "$OTHER_DISK/mirror"' 'holds "$(dirname "$OTHER_DISK"/orion/agent/volumes/.copies/*/data/sum)"'`;
 
 const inspect: Record<string, Row> = {
