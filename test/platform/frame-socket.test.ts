@@ -3,7 +3,7 @@
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts';
 
 test('the frames of many small files wait with one listener, so Node prints no warning', async () => {
@@ -21,6 +21,7 @@ test('what a source has delivered before its reset is still sent', async () => {
   const unsent: (() => void)[] = [];
   const send = (frame: Buffer, done: () => void) => (sent.push(frame.subarray(1)), unsent.push(done));
   const socket = Object.assign(new EventEmitter(), { send });
+  onTestFinished(() => void socket.emit('close'));
   const sending = new FrameSocket(socket as never, { onFrame() {}, onClose() {} }).sendAll('output', source);
   for (const text of ['first, ', 'last']) {
     source.write(text);
