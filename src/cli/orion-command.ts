@@ -17,11 +17,14 @@ import { isTerminal } from './is-terminal.ts';
 import { objectName } from './kinds.ts';
 import { aroundPaint, escapedAroundPaint, type Paint, paintFor } from './output/colour.ts';
 import { terminalSize } from './output/fit.ts';
+import { LiveLines } from './output/live-lines.ts';
 import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output/output.ts';
 import { describeError } from './output/report.ts';
 import { remarkLines, type TableStyle } from './output/table.ts';
 
 export abstract class OrionCommand extends Command<Context> {
+  /** A quiet command overrides it with `verboseOption`. */
+  verbose = true;
   /** What the process exits with when `run` resolves. */
   protected exitCode = exitOk;
   /** Once set, a terminal shows volumes by the names that users gave them. */
@@ -75,6 +78,17 @@ export abstract class OrionCommand extends Command<Context> {
   /** Writes one line for the user to standard error. */
   protected say(text: string): void {
     this.context.stderr.write(`${escapedAroundPaint(this.named(text))}\n`);
+  }
+
+  /** As `say`, for a line that the user can do without. */
+  protected detail(text: string): void {
+    if (this.verbose) this.say(text);
+  }
+
+  /** Shows progress on standard error. */
+  protected liveLines(): LiveLines {
+    const { stderr, env } = this.context;
+    return new LiveLines(stderr, paintFor(stderr, env), { isQuiet: !this.verbose });
   }
 
   /** Data: standard output. A file or a pipe gets it unchanged. */

@@ -9,9 +9,9 @@ import { manifestText, type Remark } from './manifest-text.ts';
 
 /**
  * `todo`: the result lacks something important until the user acts. `check`: it runs, but the user should know.
- * `note`: a comment that the summary omits.
+ * `info`: a difference that needs no decision. `note`: a comment that the summary omits.
  */
-export type Urgency = 'todo' | 'check' | 'note';
+export type Urgency = 'todo' | 'check' | 'info' | 'note';
 
 export interface Finding extends Remark {
   readonly urgency: Urgency;
@@ -39,6 +39,10 @@ export class Findings {
 
   say(text: string, ...path: Remark['path']): void {
     this.add('check', text, ...path);
+  }
+
+  info(text: string, ...path: Remark['path']): void {
+    this.add('info', text, ...path);
   }
 
   note(text: string, ...path: Remark['path']): void {
@@ -158,8 +162,14 @@ export function textOfDraft(draft: ManifestDraft, from: string): string {
   });
 }
 
-/** The first line of each comment that needs attention. Similar ones share a line, and the urgent ones come last. */
+/** The first line of each comment but the notes. Similar ones share a line, and the urgent ones come last. */
 export const summaryOf = (draft: ManifestDraft): readonly string[] => [
+  ...linesOf(draft, 'info'),
+  ...attentionOf(draft),
+];
+
+/** The lines of the summary on which the user may have to act. */
+export const attentionOf = (draft: ManifestDraft): readonly string[] => [
   ...linesOf(draft, 'check'),
   ...editsOf(draft),
 ];

@@ -13,7 +13,10 @@ import { passwordParts, showsPassword } from './variable-values.ts';
 
 const filesSchema = z.array(z.object({ name: z.string(), text: z.string() }));
 
-const projectSchema = z.object({
+/** The directory and the machine of the last start. The setting has it even if the files are not kept. */
+const originSchema = z.object({ origin: z.string().optional() });
+
+const projectSchema = originSchema.extend({
   /** The name of the project in Compose. */
   name: z.string().regex(/^[a-z0-9][\w-]*$/),
   /** Those that were merged, in their order. */
@@ -38,6 +41,7 @@ interface StartedFile {
 
 interface StartedProject {
   readonly app: string;
+  readonly origin?: KeptProject['origin'];
   readonly name: KeptProject['name'];
   readonly files: readonly StartedFile[];
   readonly parts: readonly StartedFile[];
@@ -69,6 +73,14 @@ export function projectOfSetting(app: string, data: string): KeptProject | undef
   }
 }
 
+export function originOfSetting(data: string): KeptProject['origin'] {
+  try {
+    return originSchema.parse(JSON.parse(data)).origin;
+  } catch {
+    return undefined;
+  }
+}
+
 export function settingOfProject(
   started: StartedProject,
 ): { readonly data: string } | { readonly whyNot: string } {
@@ -79,6 +91,7 @@ export function settingOfProject(
   const values = new Map(used);
   const ambiguous = used.find(([name, value]) => values.get(name) !== value)?.[0];
   const plain: KeptProject = {
+    origin: started.origin,
     name: started.name,
     files: files.map(({ name, text }) => ({ name, text })),
     parts: parts.map(({ name, text }) => ({ name, text })),

@@ -2,6 +2,7 @@ import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { paintFor } from '../../src/cli/output/colour.ts';
 import { LiveLines } from '../../src/cli/output/live-lines.ts';
+import { visible } from './terminal.ts';
 
 class Screen extends Writable {
   text = '';
@@ -37,15 +38,21 @@ test('a file gets no step twice, even if the work returns to it, but each change
   expect(screen.text).toBe('starting\nwaiting\nfailed\ndone\nfailed\n');
 });
 
-/** What a terminal shows after the output of `screen`. */
-function visible({ text }: Screen): readonly string[] {
-  const rows: string[] = [];
-  for (const [, up, row] of text.replaceAll('\u001b', '^').matchAll(/\^\[(\d+)A\^\[J|(.*)\n/g)) {
-    if (row === undefined) rows.length -= Number(up);
-    else rows.push(row);
-  }
-  return rows;
-}
+test.each([true, false])(
+  'a quiet command leaves failures, and the steps of a wait that ends (terminal: %s)',
+  (isTTY) => {
+    const screen = new Screen({ isTTY });
+    const lines = new LiveLines(screen, undefined, { isQuiet: true });
+    lines.show([line('a', 'a 0/2'), line('b', 'b 0/2'), line('c', 'c 0/2')]);
+    lines.show([
+      { key: 'a', text: 'a done', tone: 'good' },
+      { key: 'b', text: 'b failed', tone: 'bad' },
+      line('c', 'c 1/2'),
+    ]);
+    lines.expand();
+    expect(visible(screen)).toEqual(['b failed', 'c 1/2']);
+  },
+);
 
 test('a terminal has one line with the latest step, below the notes and results', () => {
   const screen = new Screen({ isTTY: true, columns: 40, rows: 24 });

@@ -55,6 +55,44 @@ export async function orion(
   return { exitCode, stdout: stdout.text, stderr: stderr.text };
 }
 
+/** The command line, and what it leaves on the screen or in a pipe: both streams in their order, and a status other than 0. */
+export async function transcript(
+  args: readonly string[],
+  {
+    env = {},
+    programs = {},
+    isTerminal = false,
+    columns,
+  }: {
+    readonly env?: Readonly<Record<string, string>>;
+    readonly programs?: Partial<Programs>;
+    readonly isTerminal?: boolean;
+    readonly columns?: number;
+  } = {},
+): Promise<string> {
+  const screen = new Collector(isTerminal, columns);
+  const exitCode = await run(args, {
+    ...Cli.defaultContext,
+    env: { NO_COLOR: '1', ...env },
+    stdin: Readable.from(['']),
+    stdout: screen,
+    stderr: screen,
+    programs: { ...noPrograms, ...programs },
+  });
+  const status = exitCode === 0 ? [] : [`[exit status ${exitCode}]`];
+  return [`$ orion ${args.join(' ')}`, ...visible(screen), ...status].join('\n');
+}
+
+/** The rows that a terminal shows after `text`. */
+export function visible({ text }: { readonly text: string }): readonly string[] {
+  const rows: string[] = [];
+  for (const [, up, row] of text.replaceAll('\u001b', '^').matchAll(/\^\[(\d+)A\^\[J|(.*)\n/g)) {
+    if (row === undefined) rows.length -= Number(up);
+    else rows.push(row);
+  }
+  return rows;
+}
+
 class Collector extends Writable {
   readonly isTTY: boolean;
   readonly columns: number | undefined;

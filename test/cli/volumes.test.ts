@@ -138,6 +138,7 @@ test('a drain shows the progress and the arrival of each volume of its node, and
     'volume/db: moving to pi-2: sending, 512B of 1Ki (50 %)',
     'volume/db: moving to pi-2: stopping its services',
     'volume/db moved to pi-2',
+    'the data of volume/db moved to pi-2',
   ]);
   expect(lists).toEqual([[]]);
 });

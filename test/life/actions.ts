@@ -142,7 +142,7 @@ const updateOf = (subject: string, weight: number): Action => ({
     const { diary } = user;
     const { file } = diary;
     const { ok, text } = await changeVersion(user, conduct, (tag) =>
-      user.orion(`update ${subject}${tag === 'latest' ? '' : ` --to ${tag}`} --${trial} --yes`),
+      user.orion(`update ${subject}${tag === 'latest' ? '' : ` --to ${tag}`} --${trial} --yes --verbose`),
     );
     if (/needs one of its services|notes-db: \S+ ->/.test(text))
       throw new Broken(

@@ -25,7 +25,7 @@ import {
   urlOf,
 } from './machine.ts';
 import { writeKeys } from './manual-keys.ts';
-import { clientOfCaller, printInstallLine } from './next-steps.ts';
+import { clientOfCaller, joinStep, printInstallLine } from './next-steps.ts';
 import { ownName, ownPlace } from './own-name.ts';
 import { printRecoverySteps } from './recovery-steps.ts';
 import { isRestoredFrom, restoreMachine } from './restore-machine.ts';
@@ -94,13 +94,7 @@ export class ClusterInitCommand extends InstalledCommand {
       throw error;
     }
     this.print(
-      [
-        `Cluster ${cluster} runs. Its recovery key restores it from a backup if all machines are lost. Keep it on paper:`,
-        `  ${recoveryKey}`,
-        'On the next machine, within 15 minutes:',
-        `  orion cluster join ${invitation}`,
-        '',
-      ].join('\n\n'),
+      `Cluster ${cluster} runs. Its recovery key restores it from a backup if all machines are lost. Keep it on paper:\n  ${recoveryKey}\n${joinStep(invitation)}`,
     );
     finishMachine(directory);
     await printInstallLine(this.context, site, machine, invitation);
@@ -165,9 +159,8 @@ export class ClusterInitCommand extends InstalledCommand {
       sheet,
     );
     this.print(`\nCluster ${machine.cluster} runs again.\n\n${renderRows(rows, this.tableStyle('table'))}\n`);
-    this.print(
-      `Print a new sheet with \`${sheetCommand}\`. \`orion cluster invite --install\` adds machines.\n`,
-    );
+    this.print(`Print a new sheet with \`${sheetCommand}\`.\n`);
+    this.detail('`orion cluster invite --install` adds machines.');
     if (this.isAboutServices && rows.some(({ state }) => state === 'not back')) this.exitCode = exitFailed;
     await this.stay();
   }

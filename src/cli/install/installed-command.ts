@@ -9,12 +9,14 @@ import { findNftables, nftablesProblemIn } from '../../platform/net/nftables-sup
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
+import { verboseOption } from '../output/output.ts';
 import { dataDiskHint, dataDiskProblem } from './data-disk.ts';
 import { fixHint, offerRules, openPortsHint } from './firewall/firewall.ts';
 import { placeOfMachine } from './firewall/needs.ts';
 import { MachineCommand } from './machine-command.ts';
 import { agentDirectory, type InstalledMachine, type Place } from './machine.ts';
 import { assertReady, isPeerHere, takeoverGivenWayTo } from './neighbours.ts';
+import { joinStep } from './next-steps.ts';
 import { startedRunner, withPeerPaused } from './peer-pause.ts';
 import { rejoin, type Rejoined } from './rejoin.ts';
 import type { Runner, Watched } from './runner.ts';
@@ -36,6 +38,7 @@ export abstract class InstalledCommand extends MachineCommand {
   yes = Option.Boolean('--yes', false, {
     description: 'Add missing firewall rules, and what a recovery has to install, without asking',
   });
+  override verbose = verboseOption();
 
   #terminal: Terminal | undefined;
 
@@ -143,8 +146,7 @@ export abstract class InstalledCommand extends MachineCommand {
         say: (text) => this.say(text),
       });
       const { invitation } = rejoined;
-      if (invitation !== undefined)
-        this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
+      if (invitation !== undefined) this.print(joinStep(invitation));
       return rejoined;
     };
     if (this.isAboutServices || (await takeoverGivenWayTo(existing, directory)) === undefined) {
@@ -186,7 +188,7 @@ export abstract class InstalledCommand extends MachineCommand {
     const token = await firstToken(site, machine, caller.name);
     try {
       const name = addContext(caller, { cluster: machine.cluster, peers: machine.peers, token });
-      this.say(`commands of ${caller.name} on this machine use context ${name} from now on`);
+      this.detail(`commands of ${caller.name} on this machine use context ${name} from now on`);
     } catch (error) {
       this.say(`warning: ${messageOf(error)}; \`orion login ${machine.peers[0] ?? ''}\` gives you access`);
     }

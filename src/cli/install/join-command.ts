@@ -6,7 +6,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { parseInvitation } from '../../platform/pki/invitation.ts';
 import { InstalledCommand } from './installed-command.ts';
 import { readMachine } from './machine.ts';
-import { printFaultTolerance, printInstallLine, printWitness } from './next-steps.ts';
+import { joinStep, printFaultTolerance, printInstallLine, printWitness } from './next-steps.ts';
 import { ownName, ownPlace } from './own-name.ts';
 import { casOf, joinMachine, removeUnfinished } from './set-up.ts';
 
@@ -60,7 +60,7 @@ export class ClusterJoinCommand extends InstalledCommand {
       await printWitness(this.context, site, machine);
     }
     if (invitation !== undefined) {
-      this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
+      this.print(joinStep(invitation));
       await printInstallLine(this.context, site, machine, invitation);
       await printFaultTolerance(this.context, site, machine);
     }

@@ -27,6 +27,9 @@ ${hasAddress ? '' : addressStep}  orion ui                    open the dashboard
 
 `;
 
+export const joinStep = (invitation: string): string =>
+  `To add a machine, run this on it within 15 minutes:\n  orion cluster join ${invitation}\n`;
+
 /** Follows the plain join line with the install line, if the cluster has a release or this program is one. */
 export async function printInstallLine(
   context: Context,
@@ -39,7 +42,7 @@ export async function printInstallLine(
       await clientOfCaller(context, site, machine),
       context.programs.mainFile,
     );
-    context.stdout.write(`Or, if that machine has no orion yet:\n\n  ${command} ${invitation}\n\n`);
+    context.stdout.write(`Or, if it has no orion yet:\n  ${command} ${invitation}\n`);
   } catch (error) {
     if (isOrionError(error, 'NOT_FOUND')) return;
     const hint = '`orion cluster invite --install` tries again';

@@ -2,6 +2,7 @@
 //
 // L1. Output to a file or pipe has no control sequences, and has each step once, even if the work returns to it.
 // L2. A terminal shows the step that has changed last. Only results and notes stay on the screen.
+// L3. A quiet command leaves only notes and failures, and the steps at which a wait has ended.
 
 import type { Writable } from 'node:stream';
 import { clipped, printable } from '../../views/text.ts';
@@ -31,6 +32,7 @@ export const progressSteps = (stream: Writable): number | undefined => (isTermin
 export class LiveLines {
   readonly #stream: Writable;
   readonly #isTerminal: boolean;
+  readonly #isQuiet: boolean;
   readonly #paint: Paint;
   readonly #printed = new Set<string>();
   /** The last text of each key. */
@@ -42,7 +44,8 @@ export class LiveLines {
   #drawn = 0;
 
   /** `paint`: for a terminal; default: no colours. */
-  constructor(stream: Writable, paint: Paint = plain) {
+  constructor(stream: Writable, paint: Paint = plain, { isQuiet = false } = {}) {
+    this.#isQuiet = isQuiet;
     this.#stream = stream;
     this.#paint = paint;
     this.#isTerminal = isTerminal(stream);
@@ -53,12 +56,12 @@ export class LiveLines {
     const changed = new Set(lines.filter(({ key, text }) => this.#texts.get(key) !== text));
     for (const line of lines) {
       this.#texts.set(line.key, line.text);
-      if (!this.#isTerminal || line.tone !== undefined) this.#print(line, changed.has(line));
+      if (this.#stays(line)) this.#print(line, changed.has(line));
     }
-    if (!this.#isTerminal) return;
     const order = this.#steps.map(({ key }) => key);
     const rank = (line: LiveLine): number => (changed.has(line) ? -1 : order.indexOf(line.key));
     this.#steps = lines.filter(({ tone }) => tone === undefined).sort((a, b) => rank(a) - rank(b));
+    if (!this.#isTerminal) return;
     const [latest, ...others] = this.#steps;
     const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
     this.draw(
@@ -69,6 +72,7 @@ export class LiveLines {
   /** Leaves all current steps on the screen, for a wait that ends before the work. */
   expand(): void {
     if (this.#isTerminal) this.draw(this.#steps);
+    else for (const step of this.#steps) this.#print(step, false);
   }
 
   /** Prints permanent lines above the progress. */
@@ -89,6 +93,11 @@ export class LiveLines {
     this.#stream.write(`${this.#erased()}${texts.map((text) => `${text}\n`).join('')}`);
     this.#block = block;
     this.#drawn = texts.length;
+  }
+
+  #stays({ tone }: LiveLine): boolean {
+    if (this.#isQuiet) return tone !== undefined && tone !== 'good'; // L3
+    return tone !== undefined || !this.#isTerminal;
   }
 
   /** L1. A result that has returned is news. */

@@ -20,6 +20,10 @@ export interface Views<T> {
 export const outputOption = (): string =>
   Option.String('-o,--output', 'table', { description: outputFormats.join(', ') });
 
+/** A command with this option is quiet without it: it prints what changed, the links, what needs a decision, and at most one next step. */
+export const verboseOption = (): boolean =>
+  Option.Boolean('--verbose', false, { description: 'Also print each step, and notes that need no action' });
+
 /** Throws `USAGE`. */
 export function parseOutputFormat(text: string): OutputFormat {
   const format = outputFormats.find((one) => one === text);

@@ -243,7 +243,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
 function reportFiles({ disk, files }: Project, findings: Findings): void {
   const [first = '', ...others] = files;
   if (others.length > 0)
-    findings.say(`Merged, as Compose does: ${files.map((file) => basename(file)).join(', ')}.`);
+    findings.info(`Merged, as Compose does: ${files.map((file) => basename(file)).join(', ')}.`);
   const override = overrideFileIn(disk, dirname(first));
   if (override !== undefined && !files.some((file) => basename(file) === basename(override))) {
     findings.say(`Not read: ${override}. To merge it, name it after the other files.`);

@@ -16,34 +16,45 @@ interface Holdings {
   readonly targets: readonly BackupTarget[];
 }
 
+export interface BackupLine {
+  readonly text: string;
+  /** The app has no backup, although its user has not chosen that and can change it now. */
+  readonly needsAction?: true;
+}
+
 /** Undefined if it stores no data. */
 export function backupLine(
   { metadata: { name }, status }: AppView,
   { members, volumes: all, targets }: Holdings,
-): string | undefined {
+): BackupLine | undefined {
   const volumes = all.filter((one) => status.volumes.includes(one.metadata.name));
   const covered = volumes.filter(({ spec }) => spec.backup !== undefined);
   const left = volumes.filter((one) => !covered.includes(one) && !isCache(one));
   const gaps = [...left.map(({ metadata }) => metadata.name), ...leftOutNames(members)];
   if (covered.length === 0) {
     if (gaps.length === 0)
-      return volumes.length === 0 ? undefined : `${name} has no backup: its volumes are caches.`;
+      return volumes.length === 0 ? undefined : { text: `${name} has no backup: its volumes are caches.` };
     if (left.length === 0)
-      return `${name} has no backup: only volumes are backed up, and its data is not in one.`;
+      return { text: `${name} has no backup: only volumes are backed up, and its data is not in one.` };
     if (!left.some(followsDefault) || defaultTargetOf(targets) !== undefined)
-      return `${name} has no backup: it is off.`;
+      return { text: `${name} has no backup: it is off.` };
     const [first] = targets;
     const command = first === undefined ? 'add NAME REPOSITORY' : `default ${first.metadata.name}`;
-    return `${name} has no backup: \`orion target ${command}\` backs up all apps.`;
+    return {
+      text: `${name} has no backup: \`orion target ${command}\` backs up all apps.`,
+      needsAction: true,
+    };
   }
   const used = targets.filter(({ metadata }) =>
     covered.some(({ spec }) => spec.backup?.to === metadata.name),
   );
   const [problem] = used.flatMap((one) => targetProblem(one) ?? []);
-  if (problem !== undefined) return `${name} gets no backup, because ${problem}.`;
+  if (problem !== undefined)
+    return { text: `${name} gets no backup, because ${problem}.`, needsAction: true };
   const places = namesText(used.map(({ metadata }) => metadata.name));
   const except = gaps.length === 0 ? '' : `, except for ${namesText(gaps)}`;
-  return covered.every((one) => restorableBackupOf(one, targets)?.target === one.spec.backup?.to)
+  const text = covered.every((one) => restorableBackupOf(one, targets)?.target === one.spec.backup?.to)
     ? `${name} is backed up to ${places}${except}.`
     : `${name} will be backed up to ${places}${except}: \`orion volume backup app/${name}\` makes the first backup now.`;
+  return { text };
 }

@@ -18,12 +18,13 @@ const namedNodesMax = 3;
 export const obstacleText = ({ message, hint }: Obstacle): string =>
   hint === undefined ? message : `${message}. To change that: ${hint}`;
 
+/** Whether the app lacks nothing but further machines. */
+export const needsOnlyMachines = ({ obstacles }: AppView['status']): boolean =>
+  obstacles.some(isOneMachine) && outlookOf(obstacles.filter((one) => !isOneMachine(one))) !== 'no';
+
 /** One line, such as "photos survives the loss of pi-1: it continues on pi-2 by itself." */
 export function survivalLine({ metadata: { name }, status }: AppView): string {
-  if (
-    status.obstacles.some(isOneMachine) &&
-    outlookOf(status.obstacles.filter((one) => !isOneMachine(one))) !== 'no'
-  )
+  if (needsOnlyMachines(status))
     return `${name} runs on the cluster's only machine; \`orion cluster status\` shows what more would add.`;
   const outlook = outlookOf(status.obstacles);
   const losses = status.losses.filter(({ obstacles }) => outlookOf(obstacles) === outlook);

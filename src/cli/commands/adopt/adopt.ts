@@ -24,7 +24,7 @@ import { LiveLines } from '../../output/live-lines.ts';
 import { ImportingCommand, type ImportRequest } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
 import { settledApp } from '../services/protect/progress.ts';
-import { ComposeStart, Detached, readCluster, type Terminal } from '../services/start-compose.ts';
+import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { deleteRoutes, protectServed, reloadProxies, routesInLabels, storeEntry } from './access/apply.ts';
 import { arrange, type Arrangement } from './access/arrangement.ts';
@@ -201,7 +201,7 @@ export class AdoptCommand extends ImportingCommand {
     if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false)
       return undefined;
     const skipped = [...this.skip.map((name) => validName(name)), ...this.#journal.read().keys()];
-    return new SharedData(this.client(), { node, apps, skipped, neighbours: staying }, this.#terminal);
+    return new SharedData(this.client(), { node, apps, skipped, neighbours: staying }, this.terminal);
   }
 
   async #convertShared(sharedData: SharedData | undefined, steps: readonly Step[]): Promise<void> {
@@ -212,7 +212,7 @@ export class AdoptCommand extends ImportingCommand {
       const { apps = [], hasFailed = false } = (await sharedData?.convert(expected)) ?? {};
       if (hasFailed) this.exitCode = exitFailed;
       for (const app of new Set([...(this.#unreported ?? []), ...apps])) {
-        await settledApp(this.client(), app, this.context.stderr);
+        await settledApp(this.client(), app, this.terminal);
         await super.saySurvival(this.client(), app);
       }
     } catch (error) {
@@ -267,11 +267,7 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   #rehearsal(node: string, hosts: Rehearsal['hosts']): Rehearsal {
-    return { client: this.client(), terminal: this.#terminal, node, hosts };
-  }
-
-  get #terminal(): Terminal {
-    return { context: this.context, say: (text) => this.say(text), style: this.tableStyle('table') };
+    return { client: this.client(), terminal: this.terminal, node, hosts };
   }
 
   protected override async saySurvival(
@@ -607,7 +603,7 @@ export class AdoptCommand extends ImportingCommand {
           neighbours,
           isProvisional: bound.length > 1,
         },
-        this.#terminal,
+        this.terminal,
       );
       await compose.plan();
       const edits = editsOf(compose.draft);

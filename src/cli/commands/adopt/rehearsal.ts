@@ -13,7 +13,8 @@ import { requestFor } from '../../../model/manifest/manifest.ts';
 import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { labelAsImported } from '../../../project/detect/origin.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
-import { ComposeStart, type Terminal } from '../services/start-compose.ts';
+import type { Terminal } from '../../output/terminal.ts';
+import { ComposeStart } from '../services/start-compose.ts';
 import { assertSameProject, programsIn } from '../services/start-owner.ts';
 import { replaceableValues } from '../services/stored-values.ts';
 import { diskOf } from './host/written-file.ts';
@@ -74,7 +75,7 @@ async function rehearse(
   // The dry run of the apply does not know that the data will be here.
   if ((conversion ?? compose.bindTo) !== undefined && !isOpenNode(await client.get('nodes', node)))
     return [`its data is on ${node}, which is cordoned or down: see \`orion describe node ${node}\``];
-  assertSameProject(draft, await programsIn(client), { given: paths.join(' '), isNamed: false });
+  await assertSameProject(client, draft, { programs: await programsIn(client), isNamed: false });
   await replaceableValues(client, draft);
   const unplaced = await tryApply(client, compose, terminal);
   if (conversion !== undefined) await client.convert(draft.name, conversion, { dryRun: true });

@@ -10,8 +10,9 @@ import { isOrionError } from '../../../lib/errors.ts';
 import type { DataFacts } from '../../../model/data-facts.ts';
 import { appsOf } from '../../../model/volumes/conversion.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
+import type { Terminal } from '../../output/terminal.ts';
 import { followConversion } from '../services/protect/progress.ts';
-import { Detached, readCluster, type Terminal } from '../services/start-compose.ts';
+import { Detached, readCluster } from '../services/start-compose.ts';
 import { protectServed } from './access/apply.ts';
 import { holdsProjects } from './candidates.ts';
 
@@ -114,8 +115,7 @@ export class SharedData {
   }
 
   async #follow(id: string, volumes: readonly string[]): Promise<void> {
-    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal.context.stderr)))
-      throw new Detached();
+    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal))) throw new Detached();
   }
 
   /** It has no apps while a peer of an earlier release could not convert their directories. */

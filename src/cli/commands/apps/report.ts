@@ -27,6 +27,7 @@ import { wrapped } from '../../output/fit.ts';
 import type { Views } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { renderWhy } from '../../output/why.ts';
+import { readSafeguards } from './safeguards.ts';
 import { survivalOf } from './survival.ts';
 
 /** The arguments of `show`. */
@@ -40,7 +41,8 @@ async function reportOf(
 ): Promise<Report> {
   const survival = await survivalOf(client, name);
   const rehearsal = survival?.status.rehearsal;
-  const lines = [rehearsal && rehearsalLine(rehearsal, Date.now()), survival?.line];
+  const { backup, fence } = survival === undefined ? {} : await readSafeguards(client, survival);
+  const lines = [backup?.text, fence, rehearsal && rehearsalLine(rehearsal, Date.now()), survival?.line];
   return [
     { kind: 'App', name, ...value, ...(survival && { status: survival.status }) },
     {

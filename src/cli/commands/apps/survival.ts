@@ -9,10 +9,10 @@ import { survivalLine } from '../../../views/apps/survival-line.ts';
 export async function survivalOf(
   client: OrionClient,
   name: string,
-): Promise<{ readonly status: AppView['status']; readonly line: string } | undefined> {
+): Promise<(AppView & { readonly line: string }) | undefined> {
   try {
     const app = await client.app(name);
-    return { status: app.status, line: survivalLine(app) };
+    return { ...app, line: survivalLine(app) };
   } catch (error) {
     if (isOrionError(error, 'NOT_FOUND')) return undefined;
     throw error;

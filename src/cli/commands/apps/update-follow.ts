@@ -7,7 +7,7 @@ import { printable } from '../../../views/text.ts';
 import type { Context } from '../../context.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
-import { LiveLines } from '../../output/live-lines.ts';
+import type { LiveLines } from '../../output/live-lines.ts';
 
 interface Followed {
   readonly exitCode: number;
@@ -21,8 +21,8 @@ export async function followUpdate(
   { stderr }: Pick<Context, 'stderr'>,
   updates: AppUpdatesClient,
   { app, id }: Readonly<Record<'app' | 'id', string>>,
+  lines: LiveLines,
 ): Promise<Followed> {
-  const lines = new LiveLines(stderr);
   const result = await interruptible(({ signal }) =>
     updates
       .wait(id, {

@@ -10,6 +10,7 @@ import { confirm } from '../../confirm.ts';
 import { exitFailed } from '../../exit.ts';
 import { parseName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { verboseOption } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { updateColumns } from '../inspect/get-derived.ts';
 import { followUpdate } from './update-follow.ts';
@@ -36,6 +37,7 @@ export class UpdateCommand extends OutputCommand {
   });
   trial = Option.Boolean('--trial', true, { description: 'Try the images first (disable with --no-trial)' });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+  override verbose = verboseOption();
 
   protected override async run(): Promise<void> {
     const { name, to, trial } = this;
@@ -47,9 +49,12 @@ export class UpdateCommand extends OutputCommand {
     const checked = await client.checkUpdates({ app: app?.name, service, to });
     for (const problem of checked.problems) this.say(`error: could not check ${printable(problem)}`);
     if (checked.problems.length > 0) this.exitCode = exitFailed;
-    for (const note of checked.notes ?? []) this.say(`note: ${printable(note)}`);
     const [first] = checked.items;
-    if (this.check || first === undefined || checked.problems.length > 0) return this.#list(checked);
+    const onlyLists = this.check || first === undefined || checked.problems.length > 0;
+    // They explain why an image was not found.
+    if (onlyLists || this.verbose)
+      for (const note of checked.notes ?? []) this.say(`note: ${printable(note)}`);
+    if (onlyLists) return this.#list(checked);
 
     for (const one of checked.items) {
       this.say(`${one.service}: ${shortImage(one.current)} -> ${shortImage(one.available)}`);
@@ -63,7 +68,12 @@ export class UpdateCommand extends OutputCommand {
     const updates = client.appUpdates(first.app);
     const images = checked.items.map((one) => ({ service: one.service, image: one.available }));
     const id = await updates.start({ images, trial });
-    const { exitCode, result, line } = await followUpdate(this.context, updates, { app: first.app, id });
+    const { exitCode, result, line } = await followUpdate(
+      this.context,
+      updates,
+      { app: first.app, id },
+      this.liveLines(),
+    );
     this.exitCode = exitCode;
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${first.app}`] });
   }

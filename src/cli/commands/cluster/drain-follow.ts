@@ -18,9 +18,9 @@ const timerMsMax = 2 ** 31 - 1;
 interface Following {
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
-  /** For the count of what is left, while nothing blocks the drain. Default: `say`. */
+  /** For the count of what is left, unless it comes with new obstacles. Default: `say`. */
   readonly progress?: (text: string) => void;
-  readonly volumes?: Pick<LeavingVolumes, 'refresh'>;
+  readonly volumes?: Pick<LeavingVolumes, 'refresh' | 'close'>;
   /** How long the drain must be blocked. */
   readonly patienceMs?: number;
 }
@@ -37,6 +37,7 @@ export async function followDrain(
   const blocked = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
   let reported = '';
+  let obstacles = '';
   let watched = '';
   try {
     for await (const objects of observe(client, ['Node'], {
@@ -50,8 +51,12 @@ export async function followDrain(
       if (drained === undefined) continue;
       if (drained.message !== reported) {
         await volumes?.refresh(); // A volume's arrival is shown before the count that it has changed.
-        const parts = partsOfDrain(drained.message);
-        (drained.status === 'True' || parts.length > 1 ? say : progress)(parts.join('\n  '));
+        const [count = '', ...parts] = partsOfDrain(drained.message);
+        const before = obstacles;
+        obstacles = parts.map((part) => `\n  ${part}`).join('');
+        if (drained.status === 'True') volumes?.close();
+        if (drained.status === 'True' || (obstacles !== '' && obstacles !== before)) say(count + obstacles);
+        else progress(count);
       }
       reported = drained.message;
       if (drained.status === 'True') return 'drained';

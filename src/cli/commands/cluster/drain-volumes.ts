@@ -1,6 +1,8 @@
 // Shows the volumes that leave a draining node. It polls, because watches do not carry their progress.
 
+import { groupBy } from '../../../lib/group-by.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { listed } from '../../../views/apps/survival.ts';
 import { activityText } from '../../../views/explain/volume-text.ts';
 import { objectName } from '../../kinds.ts';
 import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
@@ -22,6 +24,8 @@ export class LeavingVolumes {
   readonly #options: Options;
   /** The names of those on the node. Undefined until a poll has succeeded. */
   #left: ReadonlySet<string> | undefined;
+  /** Those that have arrived on another node. */
+  readonly #moved: Volume[] = [];
   /** Shown while no volume moves. */
   #count: readonly LiveLine[] = [];
   #polling: Promise<void> = Promise.resolve();
@@ -45,10 +49,16 @@ export class LeavingVolumes {
     this.#options.lines.show(this.#count);
   }
 
+  /** Ends with one line for each node that has received volumes. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    this.#options.lines.show([]);
+    const { lines } = this.#options;
+    lines.show([]);
+    for (const [node, volumes] of groupBy(this.#moved.splice(0), ({ status }) => status.node)) {
+      const owners = new Set(volumes.map((one) => one.metadata.owner ?? nameOf(one)));
+      lines.note(`the data of ${listed([...owners].toSorted(), 'and')} moved to ${node}`);
+    }
   }
 
   async #poll(): Promise<void> {
@@ -67,10 +77,16 @@ export class LeavingVolumes {
     const moving = left
       .filter(({ status }) => status.operation !== undefined)
       .map((one) => ({ key: nameOf(one), text: `${nameOf(one)}: ${activityText(one, steps)}` }));
-    lines.show(moving.length > 0 ? moving : this.#count);
-    for (const one of volumes)
-      if (this.#left?.has(nameOf(one)) === true && one.status.node !== node)
-        lines.note(`${nameOf(one)} moved to ${one.status.node}`);
+    const arrived = volumes.filter(
+      (one) => this.#left?.has(nameOf(one)) === true && one.status.node !== node,
+    );
+    const results = arrived.map((one): LiveLine => ({
+      key: nameOf(one),
+      text: `${nameOf(one)} moved to ${one.status.node}`,
+      tone: 'good',
+    }));
+    lines.show([...results, ...(moving.length > 0 ? moving : this.#count)]);
+    this.#moved.push(...arrived);
     this.#left = new Set(left.map(nameOf));
   }
 }

@@ -11,7 +11,8 @@ import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { type LiveLine, LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { type LiveLine, progressSteps } from '../../output/live-lines.ts';
+import { verboseOption } from '../../output/output.ts';
 import { followDrain } from './drain-follow.ts';
 import { LeavingVolumes } from './drain-volumes.ts';
 
@@ -27,7 +28,7 @@ abstract class NodeCommand extends OutputCommand {
   protected async followDrain(client: OrionClient, command: string, timeout?: string): Promise<boolean> {
     const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, '--timeout');
     const { stderr } = this.context;
-    const lines = new LiveLines(stderr);
+    const lines = this.liveLines();
     const say = (text: string): void => lines.note(this.named(text));
     const show = (all: readonly LiveLine[]): void =>
       lines.show(all.map((one) => ({ ...one, text: this.named(one.text) })));
@@ -42,6 +43,7 @@ abstract class NodeCommand extends OutputCommand {
       const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
       try {
         const outcome = await followDrain(client, this.name, { signal: stop.signal, say, progress, volumes });
+        if (outcome === 'stopped') lines.expand();
         return outcome === 'stopped' && stop.signal.reason === 'late' ? 'late' : outcome;
       } finally {
         clearTimeout(timer);
@@ -114,6 +116,7 @@ export class NodeDrainCommand extends NodeCommand {
   timeout = Option.String('--timeout', {
     description: 'How long to wait: 30s, 5m, 1h (default: no limit; implies --wait)',
   });
+  override verbose = verboseOption();
 
   protected override async run(): Promise<void> {
     const deadlineSeconds =

@@ -16,7 +16,6 @@ import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { paintFor } from '../../output/colour.ts';
-import { LiveLines } from '../../output/live-lines.ts';
 import type { AppOutcome } from '../apps/actions.ts';
 import { type FollowOutcome, followRollouts, checkRollouts } from './rollout-follow.ts';
 import { traceLines } from './trace-ids.ts';
@@ -84,8 +83,7 @@ export abstract class FollowCommand extends OutputCommand {
     return interruptible(async (stop) => {
       const timer = setTimeout(() => stop.abort('late'), timeoutMs);
       try {
-        const { stderr, env } = this.context;
-        const lines = new LiveLines(stderr, paintFor(stderr, env));
+        const lines = this.liveLines();
         const finish = alongside?.((line) => lines.note(line));
         let outcome: FollowOutcome;
         try {

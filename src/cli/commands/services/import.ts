@@ -1,12 +1,13 @@
 // `orion import FILE`: converts a Compose file, a PM2 ecosystem file or a Procfile to a manifest.
 
 import { Option } from 'clipanion';
-import { findingsOf, summaryOf, textOfDraft } from '../../../importing/draft.ts';
+import { attentionOf, findingsOf, summaryOf, textOfDraft } from '../../../importing/draft.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { importCompose } from '../../../project/other-tools/compose/compose.ts';
 import { draftOfFile } from '../../../project/other-tools/convert-file.ts';
 import { printable } from '../../../views/text.ts';
 import { OrionCommand } from '../../orion-command.ts';
+import { verboseOption } from '../../output/output.ts';
 
 export class ImportCommand extends OrionCommand {
   static override paths = [['import']];
@@ -33,6 +34,7 @@ export class ImportCommand extends OrionCommand {
   });
   profiles = Option.Array('--profile', [], { description: 'Compose profile to include; may be repeated' });
   environment = Option.String('--env', { description: 'PM2 environment, such as production' });
+  override verbose = verboseOption();
 
   protected override async run(): Promise<void> {
     const { profiles, environment, name, envFiles, context } = this;
@@ -43,7 +45,7 @@ export class ImportCommand extends OrionCommand {
     const options = { profiles, environment, name, envFiles, isExact, env: context.env };
     const draft = isExact ? importCompose(paths, options) : await draftOfFile(first, options);
     this.print(textOfDraft(draft, paths.join(' and ')));
-    const summary = summaryOf(draft);
+    const summary = this.verbose ? summaryOf(draft) : attentionOf(draft);
     if (summary.length > 0) this.say('Needs attention (see the comments):');
     else if (findingsOf(draft).length > 0) this.say('The comments say what differs from the original.');
     else this.say('Nothing needs attention.');

@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import {
+  attentionOf,
   documentOfDraft,
   findingsOf,
   type ManifestDraft,
@@ -10,28 +11,26 @@ import {
   summaryOf,
 } from '../../../importing/draft.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import { appNameOf } from '../../../model/apps.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
-import type { Job, Service, Volume } from '../../../model/objects.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import { isUnknown } from '../../../model/services/replica.ts';
 import { rolloutOf } from '../../../model/services/rollout.ts';
-import { groupsOf } from '../../../model/volumes/groups.ts';
-import { automaticFailoverOf, reliesOnCopy } from '../../../model/volumes/policy.ts';
-import { sparedUsersOf } from '../../../model/volumes/spared.ts';
 import { labelAsImported } from '../../../project/detect/origin.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
-import { backupLine } from '../../../views/apps/backup-line.ts';
-import { survivalLine } from '../../../views/apps/survival-line.ts';
-import { protectHint } from '../../../views/apps/survival.ts';
-import { fencingText } from '../../../views/explain/quorum.ts';
+import { needsOnlyMachines, survivalLine } from '../../../views/apps/survival-line.ts';
+import { isLasting, protectHint } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
-import { listItems, readEndpoints } from '../../connection/endpoints.ts';
+import { readEndpoints } from '../../connection/endpoints.ts';
+import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
+import { verboseOption } from '../../output/output.ts';
+import type { Terminal } from '../../output/terminal.ts';
 import { replicaUrl } from '../../project/replica-url.ts';
+import { readSafeguards } from '../apps/safeguards.ts';
 import { objectsNow } from '../inspect/observe.ts';
-import { applyFiles, applyViews } from './apply.ts';
+import { applyFiles, applyViews, renderChanges } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 import { withInactiveRoutes } from './inactive-routes.ts';
 import { settledApp } from './protect/progress.ts';
@@ -50,6 +49,18 @@ export interface ImportRequest {
 }
 
 export abstract class ImportingCommand extends FollowCommand {
+  override verbose = verboseOption();
+
+  protected get terminal(): Terminal {
+    return {
+      context: this.context,
+      say: (text) => this.say(text),
+      detail: (text) => this.detail(text),
+      liveLines: () => this.liveLines(),
+      style: this.tableStyle('table'),
+    };
+  }
+
   /** Applies the manifest of an import, and follows its rollout. */
   protected async startImported(
     client: OrionClient,
@@ -60,12 +71,12 @@ export abstract class ImportingCommand extends FollowCommand {
     const { paths, isNamed, prune, yes } = request;
     const given = paths.join(' ');
     const names = draft.services.map(({ name }) => name);
-    for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
+    this.sayNotes(draft);
     if (programsOf(draft).length === 0) {
       throw new OrionError('USAGE', `nothing in ${given} can be started: orion import ${given} says why`);
     }
     const programs = await programsIn(client);
-    assertSameProject(draft, programs, { given, isNamed });
+    await assertSameProject(client, draft, { programs, isNamed });
     const { env } = this.context;
     const change = changeOfFiles(draft, programs, { given: paths, env });
     if (change !== undefined) {
@@ -113,8 +124,15 @@ export abstract class ImportingCommand extends FollowCommand {
     await this.saySurvival(client, app, compose);
   }
 
+  protected sayNotes(draft: ManifestDraft): void {
+    for (const line of (this.verbose ? summaryOf : attentionOf)(draft)) this.say(`note: ${printable(line)}`);
+  }
+
+  /** A script gets a line for each object, also if it is unchanged. */
   protected showApplied(response: ApplyResponse): Promise<void> {
-    return this.show(response, applyViews);
+    const showsAll = this.verbose || !isTerminal(this.context.stdout);
+    const changes = response.changes.filter(({ action }) => showsAll || action !== 'unchanged');
+    return this.show(response, { ...applyViews, table: () => renderChanges({ ...response, changes }) });
   }
 
   /** The jobs of an app start with its last stopped service. But the file may lack that one, or none may have been stopped. */
@@ -177,25 +195,28 @@ export abstract class ImportingCommand extends FollowCommand {
     }
   }
 
-  /** The last line of a start. After the protection of data, it first waits for what is in progress, such as the first copy. */
+  /** The last lines of a start. After the protection of data, it first waits for what is in progress, such as the first copy. */
   protected async saySurvival(client: OrionClient, name: string, compose?: ComposeStart): Promise<void> {
     if (this.exitCode !== 0) return;
     const settles =
       compose?.draft.data.isProtected === true && compose.showsProtection && this.wait !== false;
     const hint = compose === undefined ? protectHint : `run \`${compose.protectCommand}\``;
     try {
-      const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
-      this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
-      const [services, volumes, targets] = await Promise.all([
-        listItems(client, 'services'),
-        listItems(client, 'volumes'),
-        listItems(client, 'backuptargets'),
-      ]);
-      const members = services.filter(({ metadata }) => app.status.services.includes(metadata.name));
-      if (compose?.explainsFence === true && isFenced(name, services, volumes))
-        this.say(`note: ${fencingText(`${name} stops`)}`);
-      const backup = backupLine(app, { members, volumes, targets });
-      if (backup !== undefined) this.say(printable(backup));
+      const app = await (settles ? settledApp(client, name, this.terminal) : client.app(name));
+      const { backup, fence } = await readSafeguards(client, app);
+      const { status } = app;
+      // The one next step is a fix of the app itself, or else a backup, or else a further machine.
+      const isBackupNext =
+        backup?.needsAction === true && status.obstacles.every((one) => one.smallCluster || !isLasting(one));
+      const obstacles =
+        isBackupNext && !this.verbose
+          ? status.obstacles.map(({ hint: _hint, ...obstacle }) => obstacle)
+          : status.obstacles;
+      const verdict = survivalLine({ ...app, status: { ...status, obstacles } });
+      const { say, detail } = this.terminal;
+      (needsOnlyMachines(status) ? detail : say)(printable(verdict.replace(protectHint, () => hint)));
+      if (fence !== undefined) detail(fence);
+      if (backup !== undefined) (isBackupNext ? say : detail)(printable(backup.text));
     } catch (error) {
       // The start has succeeded.
       if (!isOrionError(error)) throw error;
@@ -206,9 +227,19 @@ export abstract class ImportingCommand extends FollowCommand {
   protected async printUrls(
     client: OrionClient,
     names: readonly string[],
-    { orReplica }: { readonly orReplica: boolean },
+    options: { readonly orReplica: boolean },
   ): Promise<void> {
     if (this.exitCode !== 0 || !this.showsTable) return;
+    for (const url of await this.urlsOf(client, names, options)) this.print(`${url}\n`);
+  }
+
+  /** Also warns of ports that a node cannot open. */
+  protected async urlsOf(
+    client: OrionClient,
+    names: readonly string[],
+    { orReplica }: { readonly orReplica: boolean },
+  ): Promise<readonly string[]> {
+    const all: string[] = [];
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
     const endpoints = await readEndpoints(client);
     for (const name of names) {
@@ -219,23 +250,15 @@ export abstract class ImportingCommand extends FollowCommand {
         this.warn((own ?? []).map((problem) => `node ${metadata.name}: ${problem}`));
       }
       const urls = endpoints.of(service);
-      for (const url of urls) this.print(`${url}\n`);
+      all.push(...urls);
       if (urls.length > 0 || !orReplica) continue;
       const url = replicaUrl(service, objects);
-      if (url !== undefined) this.print(`${url}\n`);
+      if (url !== undefined) all.push(url);
       if (servicePorts(service.spec)[0]?.target !== undefined)
         this.say(`note: to open ${name} to other machines, start it again with --port 8080`);
     }
+    return all;
   }
 }
 
 const isStoppedJob = (one: Service | Job): boolean => one.kind === 'Job' && one.status.stopped !== undefined;
-
-/** Whether a member of `app` stops without a leader, now or once the cluster is large enough for its automatic failover. */
-const isFenced = (app: string, services: readonly Service[], volumes: readonly Volume[]): boolean =>
-  groupsOf({ services: () => services, volumes: () => volumes, jobs: () => [] }).some(
-    (group) =>
-      automaticFailoverOf(group.volumes) !== undefined &&
-      group.volumes.some(reliesOnCopy) &&
-      group.users.some((one) => appNameOf(one) === app && !sparedUsersOf(group).includes(one.metadata.name)),
-  );

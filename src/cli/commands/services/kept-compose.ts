@@ -1,10 +1,16 @@
 // Stores and reads the Compose files that the cluster keeps for an app (src/importing/kept-project.ts).
 
+import { hostname } from 'node:os';
 import { basename, dirname, relative } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
-import { type KeptProject, projectOfSetting, settingOfProject } from '../../../importing/kept-project.ts';
+import {
+  type KeptProject,
+  originOfSetting,
+  projectOfSetting,
+  settingOfProject,
+} from '../../../importing/kept-project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits, MiB } from '../../../lib/limits.ts';
 import type { Manifest } from '../../../model/command.ts';
@@ -52,11 +58,13 @@ export async function keepProject(
   { draft, manifests, isSecure, dryRun }: Start,
 ): Promise<string | undefined> {
   const { textOf } = localDisk();
+  const origin = `${draft.directory} on ${hostname()}`;
   const hasBareSecrets = draft.files.some((file) => bareSecrets.test(textOf(file)));
   const setting = hasBareSecrets
     ? { whyNot: 'it has the values of secrets' }
     : settingOfProject({
         app: draft.name,
+        origin,
         name: draft.data.composeName,
         files: draft.files.map((file) => ({
           name: basename(file),
@@ -75,14 +83,15 @@ export async function keepProject(
         isSecure,
       });
   const name = pastedFormName(draft.name);
+  const kept = 'data' in setting ? packed(setting.data) : undefined;
   // An earlier text must not pass for the current one.
-  const data = ('data' in setting ? packed(setting.data) : undefined) ?? '';
+  const data = kept ?? JSON.stringify({ origin });
   if (((await findObject(client, 'settings', name))?.spec.data ?? '') !== data) {
     await dryRun();
     await client.putSetting(name, data);
   }
   if ('whyNot' in setting) return setting.whyNot;
-  return data === '' ? 'it is too long' : undefined;
+  return kept === undefined ? 'it is too long' : undefined;
 }
 
 /** Throws FORBIDDEN for a user who may not change the app. */
@@ -94,4 +103,10 @@ export async function readProject(client: OrionClient, app: string): Promise<Kep
       `The Compose file of app/${app} needs the role that may change the app: developer, or admin if it is privileged.`,
     );
   return setting && projectOfSetting(app, unpacked(setting.spec.data));
+}
+
+/** Where the Compose file of `app` was last started. Undefined if the cluster does not know, or this user may not. */
+export async function readOrigin(client: OrionClient, app: string): Promise<string | undefined> {
+  const setting = await findObject(client, 'settings', pastedFormName(app));
+  return setting && originOfSetting(unpacked(setting.spec.data));
 }

@@ -121,7 +121,12 @@ export class RolloutUndoCommand extends FollowCommand {
         `this stops app/${name}, and returns ${services.join(', ')} to revision ${revision}${data}`,
       );
     const id = await updates.undo({ revision });
-    const { exitCode, result, line } = await followUpdate(this.context, updates, { app: name, id });
+    const { exitCode, result, line } = await followUpdate(
+      this.context,
+      updates,
+      { app: name, id },
+      this.liveLines(),
+    );
     this.exitCode = exitCode || status;
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${name}`] });
   }

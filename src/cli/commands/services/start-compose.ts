@@ -22,7 +22,6 @@ import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { isInConversionOf, isShown } from '../../../model/volumes/conversion.ts';
-import { failsOverByItself } from '../../../model/volumes/policy.ts';
 import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
@@ -34,11 +33,9 @@ import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { listItems } from '../../connection/endpoints.ts';
 import { readStackSource } from '../../connection/stack-source.ts';
-import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { localNodesOf } from '../../local-nodes.ts';
-import { LiveLines } from '../../output/live-lines.ts';
-import type { TableStyle } from '../../output/table.ts';
+import type { Terminal } from '../../output/terminal.ts';
 import { keepProject } from './kept-compose.ts';
 import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
@@ -49,7 +46,7 @@ import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
 import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf, surveyIfPossible } from './protect/survey.ts';
-import { renderPlan } from './protect/table.ts';
+import { consequencesOf, renderPlan } from './protect/table.ts';
 import { notesOnUnreachedData } from './protect/unreached-data.ts';
 import { readLosses } from './read-losses.ts';
 import { storeValues } from './stored-values.ts';
@@ -76,12 +73,6 @@ export interface ComposeRequest {
   };
 }
 
-export interface Terminal {
-  readonly context: Context;
-  readonly say: (text: string) => void;
-  readonly style: TableStyle;
-}
-
 interface ClusterState {
   readonly cluster: Cluster;
   readonly nodes: readonly Node[];
@@ -98,8 +89,6 @@ export class ComposeStart {
   readonly #client: OrionClient;
   readonly #request: ComposeRequest;
   readonly #terminal: Terminal;
-  /** Whether the user has yet to hear what automatic failover costs. The plan of an adoption says it for all apps. */
-  readonly explainsFence: boolean;
   #state: ClusterState;
   #protection: Protection;
   #engineAddresses: EngineAddresses | undefined;
@@ -122,11 +111,6 @@ export class ComposeStart {
       command: commandOf(request, '--protect'),
     };
     this.draft = this.#import({});
-    this.explainsFence =
-      request.neighbours === undefined &&
-      !state.volumes.some(
-        ({ metadata, spec }) => metadata.owner === this.draft.name && failsOverByItself(spec),
-      );
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
@@ -205,23 +189,29 @@ export class ComposeStart {
 
   /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
   async prepare(manifests: readonly Manifest[], dryRun: () => Promise<unknown>): Promise<void> {
-    const [client, { context, say, style }] = [this.#client, this.#terminal];
+    const [client, { context, say, detail, style }] = [this.#client, this.#terminal];
+    // An adoption has one plan for all its apps.
+    const sayUnlessAdopted = this.#protection.isAdoption === true ? detail : say;
     const { draft } = this;
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
     const { nodes } = this.#state;
     const suggestion = this.showsProtection && draft.data.reviewsAll ? suggestSync(draft, nodes) : undefined;
-    if (suggestion !== undefined) say(printable(suggestion));
+    if (suggestion !== undefined) detail(printable(suggestion));
     if (plan !== undefined && plan.rows.length > 0 && this.showsProtection) {
-      say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
-      if (this.#needsConsent(plan)) await confirm(context, `this protects ${draft.name} as shown`);
+      const asks = this.#needsConsent(plan);
+      const facts = { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure };
+      sayUnlessAdopted(renderPlan(plan, style));
+      for (const line of consequencesOf(plan, facts)) (asks ? say : detail)(line);
+      if (asks) await confirm(context, `this protects ${draft.name} as shown`);
     }
-    await storeValues(client, draft, { env: context.env, say, dryRun });
+    await storeValues(client, draft, { env: context.env, say, detail, dryRun });
     await this.#labelNode();
     await this.#updatePaths(dryRun);
     const { isSecure } = this.#state.cluster;
     const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
-    if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
+    if (whyNot !== undefined)
+      sayUnlessAdopted(`note: keep the Compose file: the cluster keeps no copy, because ${whyNot}`);
     const { conversion } = this;
     if (conversion === undefined) return;
     await dryRun();
@@ -428,8 +418,7 @@ export class ComposeStart {
   }
 
   async #follow(id: string, volumes: readonly string[]): Promise<void> {
-    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal.context.stderr)))
-      throw new Detached();
+    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal))) throw new Detached();
   }
 
   get #localEngine(): Engine {
@@ -440,7 +429,7 @@ export class ComposeStart {
     const { cluster, nodes, localNode } = this.#state;
     return {
       client: this.#client,
-      lines: new LiveLines(this.#terminal.context.stderr),
+      lines: this.#terminal.liveLines(),
       draft: this.draft,
       facts: cluster.data ?? { keepsQuorum: false, services: [], volumes: [] },
       nodes,

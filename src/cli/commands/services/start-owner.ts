@@ -20,11 +20,11 @@ export const isListed = (draft: ManifestDraft, { kind, metadata }: Service | Job
   (kind === 'Job' ? (draft.jobs ?? []) : draft.services).some(({ name }) => name === metadata.name);
 
 /** Throws `CONFLICT` if `draft` would take the names, and so the data, of another project. `isNamed`: `--name` was given. */
-export function assertSameProject(
+export async function assertSameProject(
+  client: OrionClient,
   draft: ManifestDraft,
-  programs: readonly (Service | Job)[],
-  { given, isNamed }: { readonly given: string; readonly isNamed: boolean },
-): void {
+  { programs, isNamed }: { readonly programs: readonly (Service | Job)[]; readonly isNamed: boolean },
+): Promise<void> {
   for (const one of programs) {
     const isOwned = ownerOf(one) === draft.name;
     const isSame =
@@ -32,7 +32,9 @@ export function assertSameProject(
     if (isOwned ? isNamed || isSame : !isListed(draft, one)) continue;
     const where = draft.together || !isListed(draft, one) ? 'with --name' : 'in the file';
     const replace = isOwned ? `, or take over that project and its data with --name ${draft.name}` : '';
-    const message = `${objectName(one.kind, one.metadata.name)} exists, and was not started from ${given}: choose another name ${where}${replace}`;
+    const origin = await (await import('./kept-compose.ts')).readOrigin(client, ownerOf(one));
+    const from = origin === undefined ? 'was not started' : `was started from ${origin}, not`;
+    const message = `${objectName(one.kind, one.metadata.name)} exists, and ${from} from ${draft.directory}: choose another name ${where}${replace}`;
     throw new OrionError('CONFLICT', message);
   }
 }

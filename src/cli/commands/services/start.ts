@@ -200,8 +200,11 @@ export class StartCommand extends ImportingCommand {
     const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
     const { ComposeStart, Detached } = await import('./start-compose.ts');
     const { protect, move, yes } = this;
-    const terminal = { context, say: (text: string) => this.say(text), style: this.tableStyle('table') };
-    const compose = await ComposeStart.read(client, { paths: names, options, protect, move, yes }, terminal);
+    const compose = await ComposeStart.read(
+      client,
+      { paths: names, options, protect, move, yes },
+      this.terminal,
+    );
     const { draft } = compose;
     const program = detectedIn(first);
     if (program !== undefined && draft.services.length === 0) {

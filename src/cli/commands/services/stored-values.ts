@@ -30,6 +30,8 @@ export interface Reporting {
 export interface StoreOptions extends Reporting {
   /** Throws if the cluster would refuse the manifest. */
   readonly dryRun: () => Promise<unknown>;
+  /** Reports each value that is set. Default: `say`. */
+  readonly detail?: Reporting['say'];
 }
 
 interface Imported {
@@ -41,7 +43,7 @@ interface Imported {
 export async function storeValues(
   client: OrionClient,
   draft: Imported,
-  { dryRun, ...reporting }: StoreOptions,
+  { dryRun, detail, ...reporting }: StoreOptions,
 ): Promise<void> {
   if (draft.stored.length === 0) return;
   const existing = await replaceableValues(client, draft);
@@ -49,7 +51,7 @@ export async function storeValues(
     const isSet = await (value.kind === 'secret'
       ? storeSecret(client, value, reporting)
       : storeSetting(client, value));
-    if (isSet) reporting.say(`${objectName(value.kind, value.name)} set`);
+    if (isSet) (detail ?? reporting.say)(`${objectName(value.kind, value.name)} set`);
   };
   // S2.
   for (const value of draft.stored) if (!existing.includes(value)) await store(value);

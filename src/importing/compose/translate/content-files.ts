@@ -52,7 +52,7 @@ function fileOf(member: Member, app: App, item: Field): object {
   if (isWritable && /\.(?:db|sqlite3?)$/.test(path))
     draft.todo(`${path} has "content", so it is read-only. Keep this database in a volume instead.`, 'files');
   else if (isWritable && !isScript)
-    draft.say(`${path} is read-only: to change it, edit its "content", and start the file again.`, 'files');
+    draft.info(`${path} is read-only: to change it, edit its "content", and start the file again.`, 'files');
   return file;
 }
 

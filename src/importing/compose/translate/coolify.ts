@@ -147,7 +147,12 @@ export class UnsetVariables implements Unset {
       randomSecrets.set(name, recipe);
       const hint =
         cluster === undefined ? ' It needs a secure cluster; for another one, set it in .env.' : '';
-      findings.say(`${variable} is the random secret ${name}.${hint}`, 'spec', 'secrets');
+      findings.add(
+        hint === '' ? 'info' : 'check',
+        `${variable} is the random secret ${name}.${hint}`,
+        'spec',
+        'secrets',
+      );
       return `\${secrets.${name}}`;
     });
   }

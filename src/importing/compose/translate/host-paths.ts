@@ -151,7 +151,7 @@ const optionalMount = ({ member, hostPath: source, place }: Bind, app: App): Mou
 function systemMount(bind: Bind, app: App): Mount {
   const { member, hostPath: source, place } = bind;
   if (engineSocket.test(source)) {
-    member.draft.say(
+    member.draft.info(
       `${source} gives it control of its node, and needs the role admin. It gets the socket of its node's engine. Only orion may replace orion's containers.`,
       'mounts',
     );
@@ -308,7 +308,7 @@ function smallFile(bind: Bind, app: App): File | undefined {
     data,
     isSecret: fitsSecret,
   });
-  if (file.secret !== undefined) draft.say(`${source} is sent as a secret.`);
+  if (file.secret !== undefined) draft.info(`${source} is sent as a secret.`);
   else if (project.disk.isPrivate(source) || showsPassword(data)) {
     draft.todo(
       `${source} looks private, but would be sent as a setting, which everyone who can read the cluster sees. Copy it to the nodes instead, and mount it from a path outside the project.`,

@@ -139,12 +139,12 @@ function setRestart({ service, draft, container }: Member, { project, storage }:
     // An empty policy is usually a variable that is not set.
     if (isOff && written !== '' && staysEnded) {
       container['retry'] = false;
-      draft.say(
+      draft.info(
         `Compose has "restart: ${written}". orion restarts it only if it was interrupted.`,
         'restart',
       );
     } else if (written !== 'on-failure') {
-      draft.say(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
+      draft.info(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
     }
   } else if (!['always', 'unless-stopped', 'any'].includes(written)) {
     throw (service.get('restart') ?? service).error(

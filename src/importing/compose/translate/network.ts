@@ -47,7 +47,7 @@ function labelName({ draft }: Member, { cluster }: App, name: string): void {
   if (name === usualNameOf(draft.name) || levelIn(cluster?.stacks) < 6) return;
   if (labelsSchema.safeParse({ name }).success) draft.label(containerNameLabel, name);
   else
-    draft.say(`Its container is named ${usualNameOf(draft.name)}, because ${name} is no valid label value.`);
+    draft.info(`Its container is named ${usualNameOf(draft.name)}, because ${name} is no valid label value.`);
 }
 
 function linkedNamesOf(app: App, title: string): Iterable<string> {
@@ -120,7 +120,7 @@ function reportStrict(attached: readonly Member[], app: App): void {
   for (const member of attached) {
     const isInternal = joinedNetworksOf(member, app).every((one) => one.isInternal);
     if (isInternal && !isOnEveryNode(member) && member.ports.some(({ publish }) => publish !== undefined))
-      member.draft.say(
+      member.draft.info(
         `All its networks are internal, so its ports are not published, as in Compose.`,
         'ports',
       );

@@ -89,7 +89,8 @@ export function reportNodeData(app: App): void {
   const more = written.length > namedMax ? ` and ${written.length - namedMax} more` : '';
   const hint =
     command === undefined ? 'A named volume has both.' : `\`${command}\` turns such data into volumes.`;
-  findings.say(
+  findings.add(
+    storage.isDeclined ? 'info' : 'check',
     `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 ? ` ${hint}` : ''}`,
   );
 }

@@ -23,7 +23,7 @@ export function isOptional(member: Member, { storage, adapts }: App, device: str
   const known = storage.serviceNamed(draft.name);
   const listed = written ?? (known === undefined && adapts ? [graphics] : (known?.optionalDevices ?? []));
   if (!isWithin(device, listed)) return false;
-  draft.say(preference(device), 'devices');
+  draft.info(preference(device), 'devices');
   return true;
 }
 
@@ -37,6 +37,6 @@ export function isOptionalPath(member: Member, app: App, path: string): boolean 
   if (!isWithin(path, listOf(member, app) ?? implied)) return false;
   const isAllowed = mayUseMountOptions(app);
   const text = isAllowed ? preference(path) : `It needs ${path}: an optional path needs the role admin.`;
-  draft.say(text, 'mounts');
+  draft.add(isAllowed ? 'info' : 'check', text, 'mounts');
   return isAllowed;
 }

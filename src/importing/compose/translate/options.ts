@@ -169,12 +169,12 @@ function setDevices(member: Member, app: App): void {
   // The projects of a host often use one GPU, and only the first of them would get it as a whole.
   if (gpus === 1 && (known === undefined ? app.adapts : known.sharesGpu === true)) {
     draft.set('resources', { ...(draft.get('resources') as object | undefined), gpuMemory: '1Mi' });
-    return draft.say("It uses one of its node's GPUs, which other services may share.", 'resources');
+    return draft.info("It uses one of its node's GPUs, which other services may share.", 'resources');
   }
   placement['gpus'] = gpus;
   const named = wanted.filter((one) => typeof one === 'string').join(', ');
   const instead = named === '' ? '' : ` Compose asks for these: ${named}.`;
-  draft.say(
+  draft.info(
     `orion chooses ${gpus} of its node's GPUs, and shares them with no other service.${instead}`,
     'placement',
   );

@@ -42,7 +42,7 @@ function setCommand({ service, draft }: Member): void {
     if (field === undefined) return undefined;
     const { words, discarded } = commandLineOf(field);
     if (discarded !== '') {
-      draft.say(`As in Compose, no shell reads its ${key}, so it ends before "${shown(discarded.trim())}".`);
+      draft.info(`As in Compose, no shell reads its ${key}, so it ends before "${shown(discarded.trim())}".`);
     }
     return words;
   });

@@ -86,7 +86,7 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
         labels,
         sharedNetworksOf(member, app).find(({ name }) => ofProxy.has(name)),
       );
-      app.findings.say(
+      app.findings.info(
         `Traefik's labels stay on the containers, because ${proxy.title} ${proxy === onWebPorts ? 'publishes port 80 or 443' : 'serves them'}. For orion's routes instead, remove that service and import again.`,
       );
     }

@@ -13,7 +13,8 @@ import { VolumeNames } from '../../../../views/volumes/volume-names.ts';
 import { interruptible } from '../../../interruptible.ts';
 import { isTerminal } from '../../../is-terminal.ts';
 import { objectName } from '../../../kinds.ts';
-import { type LiveLine, LiveLines, progressSteps } from '../../../output/live-lines.ts';
+import { type LiveLine, progressSteps } from '../../../output/live-lines.ts';
+import type { Terminal } from '../../../output/terminal.ts';
 
 /** How many volumes are followed. That suffices, because all volumes of a conversion finish together. */
 const shownMax = 8;
@@ -31,9 +32,9 @@ const lineOf = (volume: Volume, stderr: Writable): LiveLine => {
 export async function followConversion(
   client: OrionClient,
   { id, volumes }: { readonly id: string; readonly volumes: readonly string[] },
-  stderr: Writable,
+  { context: { stderr }, liveLines }: Terminal,
 ): Promise<boolean> {
-  const lines = new LiveLines(stderr);
+  const lines = liveLines();
   const shown = new Map<string, LiveLine>();
   const onProgress = (volume: Volume): void => {
     const { metadata, status } = volume;
@@ -77,8 +78,12 @@ export async function readAppStatus(client: OrionClient, name: string): Promise<
 }
 
 /** Waits until the app has no temporary obstacle. Returns it earlier after Ctrl-C, or after `silenceMs` without progress. */
-export function settledApp(client: OrionClient, name: string, stderr: Writable): Promise<AppView> {
-  const lines = new LiveLines(stderr);
+export function settledApp(
+  client: OrionClient,
+  name: string,
+  { context: { stderr }, liveLines }: Terminal,
+): Promise<AppView> {
+  const lines = liveLines();
   return interruptible(async ({ signal }) => {
     let [seen, seenMs] = ['', performance.now()];
     for (;;) {

@@ -22,14 +22,18 @@ function offerText({ title, mountPoint, disk, isWholeDisk }: DiskOffer, node: st
   return `To keep ${title} on the disk at ${mountPoint}, ${move}${disk === undefined ? naming : ''}${setting}. Its copy then needs a disk of that name on another node.`;
 }
 
-export function renderPlan(
-  { rows, conversions, offers, node = 'NODE' }: ProtectionPlan,
+export const renderPlan = ({ rows, offers, node = 'NODE' }: ProtectionPlan, style: TableStyle): string =>
+  [renderTable(columns, rows, style).trimEnd(), ...offers.map((one) => printable(offerText(one, node)))].join(
+    '\n',
+  );
+
+/** What a user weighs before agreeing to the plan. */
+export function consequencesOf(
+  { conversions, node = 'NODE' }: ProtectionPlan,
   { isRunning, isSecure }: Readonly<Record<'isRunning' | 'isSecure', boolean>>,
-  style: TableStyle,
-): string {
+): readonly string[] {
   const copied = conversions.filter(({ isMove }) => isMove !== true);
-  const remarks = [
-    ...offers.map((offer) => printable(offerText(offer, node))),
+  return [
     ...(conversions.some(({ source }) => source.kind === 'path')
       ? [`Each path shows its volume while the app is on ${node}.`]
       : []),
@@ -41,5 +45,4 @@ export function renderPlan(
       ? ['The app keeps running during the copy, and restarts once at its end.']
       : []),
   ];
-  return [renderTable(columns, rows, style).trimEnd(), ...remarks].join('\n');
 }
