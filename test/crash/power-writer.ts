@@ -4,6 +4,8 @@
 
 import { openSync, writeSync } from 'node:fs';
 import { Prng } from '../../src/lib/prng.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
+import type { Disk } from '../../src/server/storage/disk.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { judge } from './judge.ts';
 import { after, type DiskModel, emptyDisk, type Step } from './model.ts';
@@ -19,8 +21,11 @@ let model: DiskModel = emptyDisk;
 let incarnation = 0;
 let storeId: string | undefined;
 
+/** It starts no process for a removal. That one would work on while this one is stopped, and keep the disk busy after its end. */
+const disk: Disk = { ...nodeDisk, removeDirectory: async (path) => void removeTreeSync(path) };
+
 async function open() {
-  const parts = await openParts({ disk: nodeDisk, directory });
+  const parts = await openParts({ disk, directory });
   const found = await readAll(parts);
   const verdict = judge(found, { before: model, step: { kind: 'restart' }, incarnation, storeId });
   if (typeof verdict === 'string') throw new Error(`a start does not find what was left: ${verdict}`);
