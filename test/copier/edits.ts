@@ -44,6 +44,7 @@ const edit = fc.oneof(
         ['setfacl', '-m', 'u:1234:rw'],
         ['setfacl', '-d', '-m', 'g:77:rx'],
         ['setfacl', '-b'],
+        ['setfattr', '-n', 'security.NTACL', '-v', '0x04000400'],
         ['setfattr', '-n', 'security.capability', '-v', '0x0100000200200000000000000000000000000000'],
       ),
     }),

@@ -281,6 +281,12 @@ test('a directory with an open file is not packed in place', async () => {
   expect(String(await pack('photos'))).toContain('photos/');
 });
 
+test.skipIf(process.getuid?.() !== 0)('a copy has the permissions that Samba keeps for Windows', async () => {
+  const bench = new Bench('touch old/a; setfattr -n security.NTACL -v private old/a');
+  await bench.seal();
+  expect(bench.sh('getfattr -n security.NTACL --only-values data/a')).toBe('private');
+});
+
 const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 test('an upload keeps the owner, mode and attributes of a file, and its earlier content in the history', async () => {

@@ -10,7 +10,8 @@ import { batchTool, toolHandlePath, tryTool } from './tools.ts';
 import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
-const copiedNames = String.raw`^(user\.|trusted\.|system\.posix_acl_|security\.capability$)`;
+/** Samba keeps the permissions of Windows in `security.NTACL`. */
+const copiedNames = String.raw`^(user\.|trusted\.|system\.posix_acl_|security\.(capability|NTACL)$)`;
 /** XFS lists each ACL a second time, in its own format. */
 const aclAlias = /^trusted\.SGI_ACL_(FILE|DEFAULT)=/;
 
