@@ -25,6 +25,7 @@ function machine() {
   ];
   const [name, uid, app, node] = ['data', 'u1', 'notes', 'n1'];
   const order = { name, uid, app, node, path, isFile: false, view: 'volume', isUsed: false } as const;
+  const orders = { current: { paths: [{ ...order, isUsed: false }] } };
   const volume: { uid: string; operation?: { id: string } } = { uid };
   const readAt = new Date().toISOString();
   for (const file of [join(path, 'rows'), join(data, 'rows')]) {
@@ -32,10 +33,17 @@ function machine() {
     fs.writeFileSync(file, 'january');
   }
 
-  function hostPaths(): HostPaths {
+  /** `more`: further options. */
+  function hostPaths(more: object = {}): HostPaths {
     const parts = {
-      orders: { current: { paths: [order] } },
-      ownership: { groupOf: () => ({ volumes: [volume] }), has: () => true, awaitsPromotion: () => false },
+      orders,
+      ownership: {
+        groupOf: () => ({ volumes: [volume] }),
+        has: () => true,
+        awaitsPromotion: () => false,
+        isHandedOver: () => false,
+      },
+      faults: { faultOf: () => undefined },
       directories: { hasData: () => true, isOnDevice: () => false, dataOf: () => data },
     };
     const options = {
@@ -43,20 +51,25 @@ function machine() {
       lease: { file: join(root, 'lease') },
       isUsed: () => false,
       assigned: () => [],
+      ...more,
     };
     const paths = new HostPaths(parts as never, options as never);
     onTestFinished(() => paths.close());
     return paths;
   }
 
-  /** What the next start does with the volume. */
-  async function review(): Promise<{ refills: number; conflicts: readonly string[] }> {
+  function surveyorOf(paths: HostPaths): Surveyor {
     const site = { root, obstacle: () => undefined };
     const layout = { entriesOf: () => [], sites: { named: () => site, present: () => [] } };
-    const surveyor = new Surveyor(
+    return new Surveyor(
       { agentDirectory, nodeId: node, engine: { ask: async () => [] } } as never,
-      { place: { root }, layout, paths: hostPaths() } as never,
+      { place: { root }, layout, paths } as never,
     );
+  }
+
+  /** What the next start does with the volume. */
+  async function review(): Promise<{ refills: number; conflicts: readonly string[] }> {
+    const surveyor = surveyorOf(hostPaths());
     const survey = async (_: string, body: SurveyBody): Promise<unknown> => ({
       ...(await surveyor.survey(body)),
       spareBytes: Infinity,
@@ -79,7 +92,7 @@ function machine() {
   }
 
   const request = (wish: Wish): Promise<unknown> => ask({ agentDirectory, uid, order, wish });
-  return { agentDirectory, path, data, volume, hostPaths, review, request };
+  return { agentDirectory, path, data, volume, orders, hostPaths, surveyorOf, review, request };
 }
 
 /** File times lag behind the clock. */
@@ -121,6 +134,34 @@ describe.skipIf(process.platform !== 'linux')('the path of a deleted app', () =>
     await write(data, 'april');
     expect(await review()).toEqual(refusal);
   });
+
+  test.for([
+    { wish: 'show', isCovered: undefined, names: ['rows'] },
+    { wish: 'hide', isCovered: true, names: ['ORION-README.txt'] },
+  ])(
+    'is surveyed after the request to $wish it that began before the deletion',
+    async ({ wish, isCovered, names }) => {
+      const { path, orders, hostPaths, surveyorOf } = machine();
+      const setUsed = (isUsed: boolean): void => {
+        orders.current.paths = orders.current.paths.map((one) => Object.assign({}, one, { isUsed }));
+      };
+      const paths = hostPaths({
+        isUsable: () => wish === 'show',
+        supervisor: () => ({ statuses: [], running: [] }),
+        runtimes: { container: { engine: { ask: async () => [] } } },
+        onChange: () => {},
+      });
+      setUsed(true);
+      paths.review();
+      paths.close(); // No later review returns the path.
+      setUsed(false);
+      const { findings } = await surveyorOf(paths).survey({
+        originals: [{ source: { kind: 'path', path } }],
+      });
+      await until('the request has ended', () => !paths.isChanging('data'));
+      expect([findings[0]?.isCovered, fs.readdirSync(path)]).toEqual([isCovered, names]);
+    },
+  );
 
   test('passes no late writes on to the data of a later restore', () => {
     const { volume, hostPaths } = machine();

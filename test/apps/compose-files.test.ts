@@ -167,7 +167,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
           '-T',
           'web',
           'sh',
-          '-c',
+          '-ec',
           `for f in ${files}; do echo ${text} > $f; done`,
         );
         await compose('lore', 'stop');

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
+import { until } from '../../../src/lib/until.ts';
 import type { Finding, SurveyBody } from '../../../src/model/volumes/conversion-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';
@@ -23,6 +24,9 @@ import { Measurements, waitMs } from './measurements.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
 import { findFormers } from './recognition.ts';
 import { contains, findHardLinked, type ResolvedPath, resolvePath } from './sharing.ts';
+
+/** How long a survey waits for a path that is being covered. */
+const coveringMs = 20_000;
 
 type RequestedOriginal = SurveyBody['originals'][number];
 
@@ -90,6 +94,9 @@ export class Surveyor {
       }
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
       if (unusual !== undefined) return unusual;
+      // `orion delete app` would take it for returned, and the user could write to it just before it is covered.
+      if (original.kind === 'path')
+        await until(() => !this.#volumes.paths.isCovering(original.path), { timeoutMs: coveringMs });
       const record =
         original.kind === 'path'
           ? this.#volumes.paths.recordAt(resolved(original.path) ?? original.path)

@@ -129,6 +129,13 @@ export class HostPaths {
     );
   }
 
+  /** Whether a helper is about to cover the path of an order. Its record shows that only afterwards. */
+  isCovering(path: string): boolean {
+    return [...this.#entries.values()].some(
+      ({ uid, isBusy, record }) => isBusy && !isCovered(record) && this.#orderOf(uid)?.path === path,
+    );
+  }
+
   /** The record of the converted path at `path`, which is without links. */
   recordAt(path: string): PathRecord | undefined {
     const records = [...this.#entries.values()].flatMap(({ record }) =>
@@ -396,7 +403,14 @@ export class HostPaths {
   async #run(entry: Entry, wish: Wish, key: string): Promise<void> {
     const { directory, onChange, log } = this.#options;
     entry.isBusy = true;
-    if (wish.kind === 'show') await this.#look();
+    if (wish.kind === 'show') {
+      await this.#look();
+      // H7. If its app has been deleted meanwhile, the path would count as never used, and not be returned.
+      if (this.#wishOf(entry, this.#orderOf(entry.uid)) === undefined) {
+        entry.isBusy = false;
+        return onChange();
+      }
+    }
     const last = { wish, key: withNeighbours(key, wish, entry) };
     let error: string | undefined;
     try {
