@@ -1,9 +1,9 @@
 // Records a conversion before it touches the originals, so that the same command can continue it, or restore them.
 // The containers are those of this machine, so the user's configuration directory has the records. They can contain variables.
 
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import { makeDirectories, namesIn } from '../../../platform/fs/directories.ts';
 import { writeDurably } from '../../../platform/fs/durable-file.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
@@ -31,6 +31,10 @@ export const presentIn = ({ containers }: HostProject, { originals }: Begun): re
 
 const suffix = '.json';
 
+/** What to do about a record that cannot be read. */
+export const damageText = (app: string, file: string): string =>
+  `${file} records an unfinished adoption of ${app}, and cannot be read. Unless \`orion get apps\` lists that app, start its containers, and check their restart policy. Then remove the file.`;
+
 export class Journal {
   readonly #directory: string;
 
@@ -40,10 +44,22 @@ export class Journal {
 
   /** By app. Throws MALFORMED. */
   read(): ReadonlyMap<string, Begun> {
-    const files = namesIn(this.#directory).filter((file) => file.endsWith(suffix));
-    return new Map(
-      files.map((file) => [file.slice(0, -suffix.length), begunIn(join(this.#directory, file))]),
-    );
+    const { intact, damaged } = this.survey();
+    const [first] = damaged;
+    if (first !== undefined) throw new OrionError('MALFORMED', damageText(...first));
+    return intact;
+  }
+
+  /** By app: the records, and the files that cannot be read. */
+  survey(): { readonly intact: ReadonlyMap<string, Begun>; readonly damaged: ReadonlyMap<string, string> } {
+    const [intact, damaged] = [new Map<string, Begun>(), new Map<string, string>()];
+    for (const name of namesIn(this.#directory).filter((one) => one.endsWith(suffix))) {
+      const [app, file] = [name.slice(0, -suffix.length), join(this.#directory, name)];
+      const begun = begunIn(file);
+      if (begun !== undefined) intact.set(app, begun);
+      else if (existsSync(file)) damaged.set(app, file); // A running adoption may have ended meanwhile.
+    }
+    return { intact, damaged };
   }
 
   begin(
@@ -83,10 +99,11 @@ export class Journal {
   }
 }
 
-function begunIn(file: string): Begun {
+function begunIn(file: string): Begun | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Begun;
-  } catch (error) {
-    throw new OrionError('MALFORMED', `${file} cannot be read: ${messageOf(error)}`);
+    const begun = JSON.parse(readFileSync(file, 'utf8')) as Begun;
+    return begun.originals.every(({ id }) => typeof id === 'string') ? begun : undefined;
+  } catch {
+    return undefined;
   }
 }

@@ -8,7 +8,16 @@ import type { StatusProblem } from '../../../views/explain/status-problem.ts';
 import type { Status } from '../../../views/explain/status.ts';
 import type { Environment } from '../../connection/context-file.ts';
 import { adoptionLock, ejectionLock, isLocked } from '../../machine-lock.ts';
-import { Journal } from '../adopt/journal.ts';
+import { damageText, Journal } from '../adopt/journal.ts';
+
+const damagedRecord = ([app, file]: readonly [string, string]): StatusProblem => ({
+  object: `app/${app}`,
+  severity: 'warning',
+  summary: `The record of the adoption of ${app} is damaged`,
+  detail: damageText(app, file),
+  apps: [app],
+  steps: [],
+});
 
 export async function withUnfinished(
   status: Status,
@@ -17,10 +26,11 @@ export async function withUnfinished(
 ): Promise<Status> {
   const ejecting = appNamesOf(services.filter(isEjecting)).filter((app) => isLocked(ejectionLock(app)));
   const ofCluster = status.problems.filter(({ object }) => !ejecting.some((app) => object === `app/${app}`));
-  const adoptions = [...new Journal(env).read(), ...new Journal(env, 'replacing').read()];
+  const journals = [new Journal(env).survey(), new Journal(env, 'replacing').survey()];
+  const adoptions = journals.flatMap(({ intact }) => Array.from(intact));
   const isAdopting = adoptions.length > 0 && isLocked(adoptionLock);
   const running = [...ejecting, ...(isAdopting ? adoptions.map(([app]) => app) : [])];
-  const own: StatusProblem[] = [];
+  const own = journals.flatMap(({ damaged }) => Array.from(damaged, damagedRecord));
   if (adoptions.length > 0 && !isAdopting) {
     const { unfinishedAdoptions } = await import('../adopt/unfinished.ts');
     own.push(...(await unfinishedAdoptions(adoptions, appNamesOf(services), env)));
