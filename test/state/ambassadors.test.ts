@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { AmbassadorsRow } from '../../src/model/network/ambassador-schema.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { containerNameLabel } from '../../src/model/services/compose-names.ts';
 import { ambassadorsIn, isUnlisted } from '../../src/server/state/ambassadors.ts';
 import { sharingIn } from '../../src/server/state/shared-networks.ts';
 import { applying, type Lab } from './lab.ts';
@@ -75,6 +76,18 @@ test.each<[string, Partial<ServiceSpec>, boolean]>([
   lab.run(app('blog', { container: { labels } }));
   expect(asDeveloper(lab, app('blog', { container: { labels }, ...change }))).toBe('OK');
   expect(isUnlisted('blog', lab.state)).toBe(isHidden);
+});
+
+test("a developer cannot name the ambassador of an admin's service", () => {
+  const lab = secure();
+  const container = { labels, aliases: ['pages'] };
+  const blog = { runtime: 'container', image: 'app:1', path: '/', app: 'blog', container } as const;
+  const named = (name: string): CommandBody =>
+    applying('blog', { blog }, { labels: { [containerNameLabel]: name } });
+  lab.run(named('pages'));
+  expect(rowIn(lab)?.services['blog']?.name).toBe('pages');
+  expect(asDeveloper(lab, named('login'))).toBe('OK');
+  expect(rowIn(lab)?.services['blog']?.name).toBe('blog-1');
 });
 
 test('a network exists wherever a member runs, with the subnet that a node has for it', () => {

@@ -2,6 +2,7 @@
 //
 // B1. Only an admin's containers tell a proxy what to serve. A developer's could take over its hosts, or redefine its middlewares.
 // B2. An adopted app is shown only to the proxies of its own host. That of another host may admit other clients.
+// B3. The engine resolves the name of a container. A developer can change the label that has it, so it counts only as an admin's name.
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
@@ -18,7 +19,7 @@ import type { SharedNetworks } from '../../model/network/shared-network-schema.t
 import { memberOf, networkKeyOf, networkNamesOf } from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
-import { containerNameLabel, usualNameOf } from '../../model/services/compose-names.ts';
+import { firstNameOf, usualNameOf } from '../../model/services/compose-names.ts';
 import { joinedServiceOf } from '../../model/services/container-options.ts';
 import { mayComeFrom } from '../../model/volumes/conversion.ts';
 import { Privileges } from './privileged.ts';
@@ -47,6 +48,15 @@ export function isUnlisted(service: string, view: View): boolean {
     view.revisionsOf(service).at(-1)?.byDeveloper !== true &&
     networkNamesOf(own).every(({ name, byDeveloper }) => name !== service || byDeveloper !== true);
   return !isAdmins && privileges.of(privileges.ownerNamed(service)) === undefined;
+}
+
+/** B3. */
+function ambassadorNameOf(service: Service, view: View): string {
+  const [given, usual] = [firstNameOf(service), usualNameOf(service.metadata.name)];
+  const privileges = privilegesIn(view);
+  if (given === usual || !privileges.isEnforced || privileges.of(service) !== undefined) return given;
+  const own = networkNamesOf(service).filter(({ byDeveloper }) => byDeveloper !== true);
+  return own.some(({ name }) => name === given.toLowerCase()) ? given : usual;
 }
 
 /** The service whose container has the network of `service`. Undefined on the node's network, and without any. */
@@ -151,7 +161,7 @@ export function ambassadorsIn(view: View, shared: SharedNetworks | undefined): A
     const servedBy = proxies.filter(({ id, serves }) => id === app || serves.includes(app)); // B2
     const ambassador: Ambassador = {
       app,
-      name: metadata.labels[containerNameLabel] ?? usualNameOf(metadata.name),
+      name: ambassadorNameOf(service, view),
       target,
       networks: isOwner ? ofOwner : ofOwner.map(({ name }) => ({ name, aliases: [] })),
       listing: isUnlisted(metadata.name, view)
