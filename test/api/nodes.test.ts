@@ -64,3 +64,30 @@ test('a drain of a machine that the quorum needs takes `force`, which is not in 
   expect((await post('drain', { force: true })).statusCode).toBe(200);
   expect(peer.proposed).toEqual([{ kind: 'node.drain', name: 'pi-1' }]);
 });
+
+test('of two drains at once, the second is refused if the quorum then needs its machine', async () => {
+  peer.write({ after: nodeRow('pi-1') }, { after: nodeRow('pi-2') });
+  vi.spyOn(peer, 'cluster').mockReturnValue(demoCluster);
+  // The first is committed only after both have arrived.
+  let arrived = 0;
+  app.addHook('preHandler', async () => void (arrived += 1));
+  peer.failures.push(vi.waitUntil(() => arrived === 2));
+  peer.answer = () => {
+    const row = nodeRow('pi-1');
+    const after = { ...row, spec: { schedulable: false, drain: { since: row.metadata.createdAt } } };
+    peer.write({ before: row, after });
+    return { kind: 'object', created: false, object: after };
+  };
+  const [first, second] = await Promise.all([
+    post('drain'),
+    app.inject({ method: 'POST', url: '/api/nodes/pi-2/drain' }),
+  ]);
+  expect([first.statusCode, second.statusCode]).toEqual([200, 409]);
+  expect(second.body).toContain('pi-1 is drained');
+});
+
+test('a follower leaves a drain to the leader, unless it is forced', async () => {
+  peer.term = undefined;
+  expect(problemIn(await post('drain'))).toEqual([503, 'NO_LEADER']);
+  expect((await post('drain', { force: true })).statusCode).toBe(200);
+});

@@ -1,17 +1,22 @@
 // Node maintenance: cordon, drain, labels, trust, witnesses, and the plans for the loss of a node and for rebalancing.
 
 import { OrionError } from '../../../lib/errors.ts';
+import { limitConcurrency } from '../../../lib/limit-concurrency.ts';
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
 import { drainRefusal, quorumWithout, runsOn } from '../../../views/explain/quorum.ts';
 import { addressWithout, servicesWithout } from '../../control/machine-loss.ts';
 import { crowdedNodes } from '../../control/scheduler/crowding.ts';
-import { type ApiContext, sendJson } from '../context.ts';
+import { type ApiContext, sendJson, sendWritten } from '../context.ts';
 import { type Call, handle, type Handler } from '../handle.ts';
 import { nodeSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
+import { submit } from '../submit.ts';
 import { needsLeader } from './live-status.ts';
 import { findObject } from './reading.ts';
+
+/** Drains take turns on the leader, so that no two count on each other's machine for the quorum. */
+const inDrainTurn = limitConcurrency(1);
 
 export const nodeRoutes: readonly Handler[] = [
   handle(nodeSpec.loss, async (call) => {
@@ -51,8 +56,15 @@ export const nodeRoutes: readonly Handler[] = [
   handle(nodeSpec.drain, async (call) => {
     const target = { name: call.params.name, ...call.readPreconditions() };
     const { force = false, ...body } = await call.readBody();
-    if (!force) await assertSpared(target.name, call);
-    return call.write({ kind: 'node.drain', ...body, ...target });
+    const command = { kind: 'node.drain', ...body, ...target } as const;
+    if (force) return call.write(command);
+    // Below level 6, the leader may be of a release that does not check the quorum.
+    if (!call.isLeader() && call.view.level >= 6) return call.forward();
+    const applied = await inDrainTurn(async () => {
+      await assertSpared(target.name, call);
+      return submit(call.context, call.request, command);
+    });
+    return sendWritten(call.reply, applied);
   }),
 
   handle(nodeSpec.labels, async ({ params, readPreconditions, readBody, write }) => {
