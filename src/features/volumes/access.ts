@@ -2,24 +2,42 @@
 // services that write it, so a developer cannot read what a privileged service has stored.
 
 import type { FastifyRequest } from 'fastify';
+import type { IncomingMessage } from 'node:http';
+import type { Writable } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
 import { isWhole } from '../../model/volumes/history.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
+import type { ApiContext } from '../../server/api/context.ts';
 import { viewerOf } from '../../server/api/resources/visible.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import type { Restorable } from './history.ts';
 
+function protectionOfVolume(view: View, { metadata }: Volume): string | undefined {
+  const protection = Privileges.in(view).protectionOfVolumes([metadata.name]);
+  return protection && renderReason(protection);
+}
+
 /** Throws FORBIDDEN for a developer if a privileged service or job mounts it, or has left it. */
 export function assertUnprotected(
   view: View,
   request: Parameters<typeof restrictedRoleOf>[0],
-  { metadata }: Volume,
+  volume: Volume,
 ): void {
-  const protection = restrictedRoleOf(request) && Privileges.in(view).protectionOfVolumes([metadata.name]);
-  if (protection !== undefined) throw new OrionError('FORBIDDEN', renderReason(protection));
+  const protection = restrictedRoleOf(request) && protectionOfVolume(view, volume);
+  if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
+}
+
+/** Like {@link assertUnprotected}, for a transfer: it also cuts `output` if the volume becomes protected. */
+export function assertStaysUnprotected(
+  { roleChecks, unredactedView }: ApiContext,
+  request: IncomingMessage,
+  output: Writable,
+  volume: Volume,
+): void {
+  roleChecks.enforce(request, output, () => protectionOfVolume(unredactedView, volume));
 }
 
 /** Throws FORBIDDEN for a developer if the entry is of an earlier volume. Nothing shows whether its services were privileged. */

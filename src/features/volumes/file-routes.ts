@@ -11,7 +11,7 @@ import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { assertOwnEntry, assertUnprotected } from './access.ts';
+import { assertOwnEntry, assertStaysUnprotected } from './access.ts';
 import { downloadHeaders, readText, sendDownload, sendTar } from './file-download.ts';
 import { fileSpec } from './file-spec.ts';
 import {
@@ -140,10 +140,10 @@ const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly H
 
 const normalized = (path = ''): string => pathOfNames(namesInPath(path));
 
-async function volumeOf({ context, request, params, view }: VolumeCall): Promise<Volume> {
+async function volumeOf({ context, request, reply, params, view }: VolumeCall): Promise<Volume> {
   await context.controlPlane.readBarrier();
   const volume = findObject(view, 'Volume', params.name);
-  assertUnprotected(context.unredactedView, request.raw, volume);
+  assertStaysUnprotected(context, request.raw, reply.raw, volume);
   return volume;
 }
 

@@ -14,7 +14,7 @@ import { count, queryOf } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { handleTunnel } from '../../server/api/resources/tunnels.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { assertUnprotected } from './access.ts';
+import { assertStaysUnprotected } from './access.ts';
 import { fileSpec } from './file-spec.ts';
 import { assertCurrentAgent, type FileParts, type FileStreams } from './file-streams.ts';
 
@@ -23,14 +23,15 @@ export const uploadRoutes = (
   tunnels: FileParts['tunnels'],
   onEvent: FeatureHost['onEvent'],
 ): readonly Handler[] =>
-  handleTunnel(fileSpec.upload, ({ unredactedView: view, log }, request, name) => {
+  handleTunnel(fileSpec.upload, (context, request, name) => {
+    const { unredactedView: view, log } = context;
     const query = queryOf(request, ['path', 'bytes', 'replaces']);
     const bytes = count(query, 'bytes', limits.copyBytesMax, undefined);
     const upload = parseFields(uploadSchema, { bytes, replaces: query.replaces });
     const path = pathOfNames(namesInPath(query.path ?? ''));
     if (path === '') throw new OrionError('INVALID', 'Name the file, from the root of the volume.');
     const volume = findObject(view, 'Volume', name);
-    assertUnprotected(view, request, volume);
+    assertStaysUnprotected(context, request, request.socket, volume);
     const caller = callerOf(request).name;
     const begin = (client: WebSocket): void => {
       const site = streams.writableSite(volume, view);

@@ -15,7 +15,7 @@ import type { Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { assertUnprotected } from './access.ts';
+import { assertStaysUnprotected } from './access.ts';
 import { appVolumeRoutes } from './app-routes.ts';
 import { appVolumeSpec } from './app-spec.ts';
 import { isDiscarding } from './control/copies.ts';
@@ -89,10 +89,11 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
     return sendJson(reply, 202, { id });
   }),
 
-  ...handleTunnel(volumeSpec.export, ({ unredactedView: view, controlPlane }, request, name) => {
+  ...handleTunnel(volumeSpec.export, (context, request, name) => {
+    const { unredactedView: view, controlPlane } = context;
     const withExcluded = flag(queryOf(request, ['withExcluded']), 'withExcluded');
     const volume = findObject(view, 'Volume', name);
-    assertUnprotected(view, request, volume);
+    assertStaysUnprotected(context, request, request.socket, volume);
     const { uid } = volume.metadata;
     const { phase, node = '' } = volume.status;
     if (phase !== 'ready') throw new OrionError('CONFLICT', `The volume "${name}" has no data yet.`);

@@ -60,6 +60,7 @@ import { tunnelRoutes } from './resources/tunnels.ts';
 import { usageRoutes } from './resources/usage.ts';
 import { attachState, viewerOf } from './resources/visible.ts';
 import { deleteRoutes } from './resources/writing.ts';
+import { RoleChecks } from './role-checks.ts';
 import { registerRoutes } from './router.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
 import { operationOf } from './submit.ts';
@@ -75,6 +76,7 @@ export interface ApiOptions extends Omit<
   | 'unredactedView'
   | 'clock'
   | 'clients'
+  | 'roleChecks'
   | 'sessionCredentials'
   | 'turns'
   | 'largeWrites'
@@ -143,11 +145,13 @@ export function buildApi(options: ApiOptions): Api {
     unredactedView: controlPlane.view,
     clock,
     clients,
+    roleChecks: new RoleChecks(clock),
     sessionCredentials: credentials,
     turns: new Turns(),
     largeWrites: new LargeWrites(),
     tunnelServer: createSocketServer(app, limits.tunnelFrameBytesMax),
   };
+  app.addHook('onClose', async () => context.roleChecks.close());
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
   const logins = new Logins(credentials, controlPlane, clock);
   const handlers = [

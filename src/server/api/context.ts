@@ -39,6 +39,7 @@ import type { Clients } from './clients.ts';
 import type { SessionCredentials } from './dashboard/credentials.ts';
 import type { LargeWrites } from './large-writes.ts';
 import { redact, viewerOf } from './resources/visible.ts';
+import type { RoleChecks } from './role-checks.ts';
 import type { Route } from './spec/route.ts';
 import type { Turns } from './turns.ts';
 
@@ -86,6 +87,7 @@ export interface ApiContext {
   readonly bodies: Bodies;
   readonly metrics: MetricSink;
   readonly clients: Clients;
+  readonly roleChecks: RoleChecks;
   readonly turns: Turns;
   readonly largeWrites: LargeWrites;
   readonly planner: Planner;

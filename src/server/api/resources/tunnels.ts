@@ -10,7 +10,7 @@ import { openWebSocket } from '../../../platform/net/peer-sockets.ts';
 import { join } from '../../../platform/tunnels/joining.ts';
 import { problemSchema } from '../../../protocol/api/problem-schema.ts';
 import { protectionOf } from '../../state/authorization.ts';
-import { callerHeaders, callerOf, restrictedRoleOf } from '../callers.ts';
+import { callerHeaders, callerOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
 import { type Handler, handleUnchecked, handleUpgrade, type UpgradeHandler } from '../handle.ts';
 import { findLeader, forwardedHeader } from '../pass-on.ts';
@@ -23,11 +23,10 @@ import { findObject } from './reading.ts';
 type Admit = (context: ApiContext, request: IncomingMessage, name: string) => (client: WebSocket) => void;
 
 export const tunnelRoutes: readonly Handler[] = [
-  ...handleTunnel(tunnelSpec.replica, ({ unredactedView: view, tunnels }, request, service) => {
+  ...handleTunnel(tunnelSpec.replica, ({ unredactedView: view, tunnels, roleChecks }, request, service) => {
     const replica = count(queryOf(request, ['replica']), 'replica', limits.replicasMax, undefined);
-    const found = findObject(view, 'Service', service);
-    const protection = restrictedRoleOf(request) && protectionOf(view, found);
-    if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
+    findObject(view, 'Service', service);
+    roleChecks.enforce(request, request.socket, () => protectionOf(view, view.services.get(service)));
     const target = tunnels.find(service, replica);
     return (client) => tunnels.open(client, target, callerOf(request).name);
   }),
