@@ -50,7 +50,7 @@ export function isUnlisted(service: string, view: View): boolean {
   return !isAdmins && privileges.of(privileges.ownerNamed(service)) === undefined;
 }
 
-/** B3. */
+/** Compose's name of its container, unless a developer may have chosen that (B3). */
 function ambassadorNameOf(service: Service, view: View): string {
   const [given, usual] = [firstNameOf(service), usualNameOf(service.metadata.name)];
   const privileges = privilegesIn(view);
