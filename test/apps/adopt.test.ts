@@ -88,7 +88,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     const [program = '', ...args] = [
       ...lab.node.box.prefix,
       'env',
-      ...orionWords('adopt', '--yes', directory),
+      ...orionWords('adopt', '--yes', '--verbose', directory),
     ];
     const child = spawn(program, args, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
     const closed = once(child, 'exit');
@@ -160,6 +160,26 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
         ...wordsOf(composeProgram ?? '', 'up', '-d'),
       ]);
       expect(again.stderr).toContain('is already in use');
+    });
+
+    test('six projects are adopted in a few lines, and one is ejected', async () => {
+      await up('six/blog', { web: serving(8151) });
+      await up('six/cache', { web: { ...web, volumes: ['./data:/data'], ports: ['8152:6379'] } });
+      await up('six/notes', { web: { ...serving(8153), environment: { DB_PASSWORD: 'p' } }, side });
+      await up(
+        'six/photos',
+        { web: { ...serving(8154), volumes: ['files:/data'] } },
+        { volumes: { files: {} } },
+      );
+      await up('six/radio', { web: { ...serving(8155), ports: ['127.0.0.1:8155:80'] } });
+      await up('six/wiki', { web: serving(8156) });
+      const transcript = async (...args: readonly string[]): Promise<string> => {
+        const line = ['-C', lab.directory, 'sh', '-c', 'env "$@" 2>&1', 'sh', ...orionWords(...args)];
+        const { stdout } = await lab.node.box.run('env', line);
+        return `$ orion ${args.join(' ')}\n${stdout.replaceAll(lab.node.box.address, 'HOST').replaceAll(lab.directory, '~')}`;
+      };
+      expect(await transcript('adopt', '--yes', 'six')).toMatchInlineSnapshot();
+      expect(await transcript('eject', 'app/notes', 'ejected-notes')).toMatchInlineSnapshot();
     });
 
     test('the plan has what only the start or the cluster would refuse', async () => {
@@ -362,7 +382,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const name = `${registry.address}/own:1`;
       cli('import', '-c', 'ENV PATH=/bin', files, name);
       const directory = await up('own', { web: { ...serving(8119), image: name } });
-      const { stderr } = await attempt('adopt', '--yes', directory);
+      const { stderr } = await attempt('adopt', '--yes', '--verbose', directory);
       expect(stderr).toContain(`storing the image ${name}`);
       const ejected = join(lab.directory, 'own-ejected');
       await orion('eject', 'app/own', ejected);
@@ -405,7 +425,8 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     const planOf = async (...args: readonly string[]): Promise<readonly (Item & { result?: string })[]> =>
       (JSON.parse(await orion('adopt', ...args, '-o', 'json')) as { items: Item[] }).items;
     const planned = await planOf('--dry-run');
-    const { stderr: notes } = await attempt('adopt', '--dry-run');
+    const { stderr } = await attempt('adopt', '--dry-run', '--verbose');
+    const notes = /^note: each container .*/m.exec(stderr)?.[0] ?? '';
     expect(await planOf('--yes', '--timeout=60s')).toMatchObject(planned);
     const services = (JSON.parse(await orion('get', 'services', '-o', 'json')) as { items: Service[] }).items;
     for (const { name, args, before, paths } of originals) {

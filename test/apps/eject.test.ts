@@ -151,7 +151,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
   /** Returns the output of the command, and compose.yaml. */
   async function ejectShop(node: LabNode, directory: string): Promise<readonly [string, string]> {
     const before = await orion('exec', 'shop-web', '--', 'sh', '-c', survey);
-    const output = await orionOn(node, 'eject', 'app/shop', directory);
+    const output = await orionOn(node, 'eject', '--verbose', 'app/shop', directory);
     const { stdout: open } = await shell(
       node,
       `grep -rlIE 'k3y|hunter2|t0ken' $1 | xargs stat -c %a | sort -u`,
@@ -201,8 +201,8 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
       '# The shop.',
       'shop:${secrets.shop-web-url}@db',
       '8150:80',
-      '# ../common.yaml:',
-      '# THEME="dark"',
+      '../common.yaml: |',
+      'THEME: dark',
     ])
       expect(kept).toContain(text);
     expect(kept).not.toMatch(/hunter2|p\$w|other-app|only-here|t0ken/);
@@ -226,7 +226,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     });
     await lab.cluster.until('the shop runs', () => orion('exec', 'shop-web', '--', 'true'));
 
-    const interrupt = `mkfifo $1.log; $orion eject app/shop $1 2> $1.log &
+    const interrupt = `mkfifo $1.log; $orion eject --verbose app/shop $1 2> $1.log &
       while read line; do case $line in stopping*) kill -s $1 $!;; esac; done < $1.log; wait $!; echo $?; ls -A $1`;
     for (const signal of ['INT', 'HUP']) {
       expect((await shell(lab.node, interrupt, signal)).stdout).toBe('130\n');
@@ -241,7 +241,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
   });
 
   test('a second ejection is refused, and the status reports a killed one until the app starts', async () => {
-    const twice = `mkfifo first.log; $orion eject app/shop first 2> first.log &
+    const twice = `mkfifo first.log; $orion eject --verbose app/shop first 2> first.log &
       while read line; do case $line in copying*) kill -s STOP $!; break;; esac; done < first.log
       $orion eject app/shop second 2>&1; kill -s KILL $!; wait; $orion status`;
     expect((await shell(lab.node, twice)).stdout).toMatch(
@@ -290,7 +290,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     );
 
     for (const app of ['worker', 'store'])
-      expect(await orionOn(other, 'eject', `app/${app}`, `left-${app}`)).not.toContain(
+      expect(await orionOn(other, 'eject', '--verbose', `app/${app}`, `left-${app}`)).not.toContain(
         'is written from the app',
       );
     fs.writeFileSync(pathOf('left-worker/data/worker-state/fixed'), '');
@@ -305,7 +305,8 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
 
     // The network exists now, so a project that is ejected later joins it.
     await docker(other, 'left-store', 'down');
-    expect(await orionOn(other, 'eject', 'app/store', 'again')).toContain('docker network create data');
+    await orionOn(other, 'eject', 'app/store', 'again');
+    expect(fs.readFileSync(pathOf('again/notes.txt'), 'utf8')).toContain('docker network create data');
     await docker(other, 'again', 'up', '-d');
     expect(await docker(other, 'left-worker', 'exec', '-T', 'main', 'wget', '-qO-', 'db')).toBe('hello\n');
   });

@@ -44,6 +44,10 @@ const published = (target: number, more: object = {}): Partial<ServiceSpec> => (
   ports: [{ name: 'main', target }],
   publish: { main: { port: 3000, ...more } },
 });
+const withUdp = (target: number): Partial<ServiceSpec> => ({
+  ports: ['main', 'datagrams'].map((name) => ({ name, target })),
+  publish: { main: { port: 3000 }, datagrams: { port: 3000, protocol: 'udp' } },
+});
 
 test.each([
   [['https://a.example/'], {}, { routes: [route({ host: 'a.example' })] }],
@@ -59,6 +63,10 @@ test.each([
   [['http://[fd00::2]:3000'], published(80), { nodes: [down, node('pi-2', 'fd00::2')] }],
   [['tcp://127.0.0.1:3000'], published(5432, { address: '127.0.0.1' }), {}],
   [['udp://10.0.0.1:3000'], published(53, { protocol: 'udp' }), {}],
+  [['tcp://10.0.0.1:3000'], published(139), {}],
+  [['tcp://10.0.0.1:3000'], published(51_413), {}],
+  [['https://10.0.0.1:3000', 'udp://10.0.0.1:3000'], withUdp(443), {}],
+  [['tcp://10.0.0.1:3000', 'udp://10.0.0.1:3000'], withUdp(22_000), {}],
   [[], published(80), { nodes: [down] }],
 ])('the URLs %j', async (urls, spec, others) => {
   expect(await appOf(spec, others)).toMatchObject({ urls });

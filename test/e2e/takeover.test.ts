@@ -75,13 +75,13 @@ test('the second of two machines takes over, also after an interruption, and the
 
   await powerOff(first);
   await untilStatus(second, 1, /1 problem[^]*no leader, because first does not respond/);
-  await expect(takeover()).rejects.toMatchObject({
+  await expect(takeover('--verbose')).rejects.toMatchObject({
     stdout: expect.stringMatching(/volume\/diary continues from a copy that is .* old[^]*KEEPS WRITING/),
     stderr: expect.stringContaining('assumes that first is turned off'),
   });
 
   if (canDraw) {
-    const command = `${process.execPath} ${mainFile} cluster takeover --data-dir ${second.directory}`;
+    const command = `${process.execPath} ${mainFile} cluster takeover --verbose --data-dir ${second.directory}`;
     const pane = new Pane({ command, env: { HOME: root }, width: 200 });
     onTestFinished(() => pane.stop());
     await pane.shows('assumes that');
@@ -93,7 +93,7 @@ test('the second of two machines takes over, also after an interruption, and the
   await expect(takeover('--yes')).rejects.toThrow('start it as before, and repeat this command');
   await second.start(currentBuild, joining);
   await expect(takeover()).rejects.toThrow('pass --yes');
-  expect(await takeover('--yes')).toContain('volume/diary-pages failed over to second');
+  expect(await takeover('--yes')).toContain('2 volumes failed over to second');
   await until('the app continues', () => startsOn(second) === 'start\nstart\n');
   expect(await takeover()).toContain('there is nothing to do');
   expect(await orion('cluster', 'status')).toContain('first was lost in a takeover');
@@ -131,7 +131,7 @@ test('a takeover on the old disk of a removed peer stops no app of a machine tha
   await powerOff(first);
   await expect(takeover('--yes')).rejects.toThrow('start it as before');
   await second.start(currentBuild, joining);
-  expect(await takeover('--yes')).toContain('volume/diary-pages failed over to second');
+  expect(await takeover('--yes')).toContain('2 volumes failed over to second');
 
   await first.start(currentBuild, ['init']);
   await until('the app starts on its own data', () => startsOn(first) === 'start\nstart\n');

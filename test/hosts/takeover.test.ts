@@ -140,7 +140,12 @@ journey(
 
     step('both sides write while one is only cut off', async () => {
       heal = hosts.split(['pi-2']);
-      await eventually('pi-2 takes over', () => type(second, 'orion cluster takeover --yes'));
+      const output = await eventually('pi-2 takes over', () =>
+        type(second, 'orion cluster takeover --yes 2>&1'),
+      );
+      expect(
+        output.replace(/(?<=at most ).*(?= old)/, 'AGE').replace(/(?<=cluster after ).*(?= are)/, 'TIME'),
+      ).toMatchInlineSnapshot();
       expect(await write(second, 'notes', 'b')).toBe('ab');
 
       // Two moves take the epoch of the old side beyond that of the new one.

@@ -166,6 +166,29 @@ test('the preview says for each app what it loses, and promises only what this m
   expect(Object.fromEntries(promised)).toEqual({ db: ago(40), cache: '' });
 });
 
+test('the summary of 30 apps names only the oldest copy, and the app that stays down', () => {
+  const names = Array.from({ length: 28 }, (_, at) => `app${at + 10}`);
+  const replica = assignment('web-0');
+  const { summary } = previewOf({
+    state: {
+      nodes: two.nodes,
+      members: [
+        ...names.map((name) => mounting(name, [name])),
+        mounting('wiki', ['only', 'pages']),
+        service('web'),
+      ],
+      replicas: [{ ...replica, spec: { ...replica.spec, service: 'web' } }],
+      volumes: [...names, 'only', 'pages'].map((name) => lost(name)),
+    },
+    self: 'pi-2',
+    lost: ['pi-1'],
+    copyTimeOf: ({ metadata: { name } }) =>
+      name === 'only' ? undefined : ago(name === 'app20' ? 7_200 : 40),
+    nowMs,
+  });
+  expect(summary.join('\n')).toMatchInlineSnapshot();
+});
+
 const copy = { epoch: 1, number: 7, time: ago(40) };
 const planned = (name: string, plan: Partial<FailoverPlan>, status: Partial<Volume['status']> = {}): Volume =>
   lost(name, { failover: { targets: [{ node: 'pi-2', copy }], emptied: [], ...plan }, ...status });

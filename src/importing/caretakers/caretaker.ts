@@ -2,6 +2,7 @@
 // look after those of orion, so orion takes over its duty. Pure.
 
 import type { Care } from '../../model/services/care.ts';
+import { namesText } from '../../views/explain/loss.ts';
 import { shortNameOf } from '../image-ports.ts';
 import type { Caretaker, Described } from './described.ts';
 import { watchtowerOf } from './watchtower.ts';
@@ -46,7 +47,7 @@ export function careOf(caretakers: readonly Caretaker[], container: Described): 
 /** What orion does in its place, as a clause. `wards` are the apps or services, each with what it does for their containers. */
 export function takeoverText({ duty }: Caretaker, wards: ReadonlyMap<string, readonly Care[]>): string {
   const named = (has: (care: Care) => boolean): string =>
-    [...wards].flatMap(([name, cares]) => (cares.some(has) ? name : [])).join(', ');
+    namesText([...wards].flatMap(([name, cares]) => (cares.some(has) ? name : [])));
   if (duty === 'restarts') {
     const names = named(({ restarts }) => restarts === true);
     return names === ''

@@ -4,21 +4,29 @@ import { stoppedIn } from './compose-file.ts';
 import { isAnonymous, mountsOf } from './facts.ts';
 import { type Container, type Group, isRunning, isUnset, nameOf, restarts, serviceOf } from './inspected.ts';
 
-export const changesIn = (group: Group): readonly string[] =>
+export const changesIn = (group: Group): readonly string[] => linesIn(group, changesOf);
+
+/** The data that the app does not get. */
+export const lossesIn = (group: Group): readonly string[] => linesIn(group, lossesOf);
+
+const linesIn = (group: Group, linesOf: typeof changesOf): readonly string[] =>
   group.containers
     .filter((one) => !stoppedIn(group).includes(serviceOf(one)))
-    .flatMap((one) => changesOf(one, group).map((change) => `${nameOf(one)} ${change}`));
+    .flatMap((one) => linesOf(one, group).map((line) => `${nameOf(one)} ${line}`));
 
-function changesOf(container: Container, { containers, host }: Group): readonly string[] {
-  const { Memory = 0, MemorySwap, LogConfig: log, Devices, RestartPolicy } = container.HostConfig;
-  const joined = Object.keys(container.NetworkSettings.Networks ?? {});
+function lossesOf(container: Container, { containers }: Group): readonly string[] {
   const hasReplicas = containers.some(
     (one) => one !== container && isRunning(one) && serviceOf(one) === serviceOf(container),
   );
-  const hasOwnLog = !isUnset(log?.Config) || (!host.isPodman && log?.Type !== 'json-file');
   const anonymous = hasReplicas ? mountsOf(container).filter(isAnonymous) : [];
+  return anonymous.map(({ Destination }) => `is one of several replicas, so its ${Destination} starts empty`);
+}
+
+function changesOf(container: Container, { host }: Group): readonly string[] {
+  const { Memory = 0, MemorySwap, LogConfig: log, Devices, RestartPolicy } = container.HostConfig;
+  const joined = Object.keys(container.NetworkSettings.Networks ?? {});
+  const hasOwnLog = !isUnset(log?.Config) || (!host.isPodman && log?.Type !== 'json-file');
   return [
-    ...anonymous.map(({ Destination }) => `is one of several replicas, so its ${Destination} starts empty`),
     joined.some((name) => ['bridge', 'podman'].includes(name)) &&
       'leaves the default bridge, so containers there no longer reach it by its address',
     isRunning(container) && !restarts(RestartPolicy) && 'has no restart policy, but orion restarts it',

@@ -53,7 +53,9 @@ export class Endpoints {
     const urls = [
       ...routes.sort(mainFirst).flatMap((route) => this.ofRoute(route) ?? []),
       ...this.#ofModels(services.flatMap(({ spec }) => spec.model?.names ?? [])),
-      ...services.flatMap(({ spec }) => servicePorts(spec)).flatMap((port) => this.ofPort(port) ?? []),
+      ...services.flatMap(({ spec }) =>
+        servicePorts(spec).flatMap((port, _, all) => this.#ofPort(port, all) ?? []),
+      ),
     ];
     return urls.sort((a, b) => Number(isBrowsable(b)) - Number(isBrowsable(a)));
   }
@@ -65,10 +67,12 @@ export class Endpoints {
   }
 
   /** Undefined unless the port is published, and a node is ready. A range has no URL. */
-  ofPort(port: ServicePort): string | undefined {
+  #ofPort(port: ServicePort, siblings: readonly ServicePort[]): string | undefined {
     if (port.count !== undefined) return undefined;
     const host = port.address === undefined || isWildcard(port.address) ? this.#host : port.address;
-    return port.publish === undefined ? undefined : host && originOf(schemeOf(port), host, port.publish);
+    return port.publish === undefined
+      ? undefined
+      : host && originOf(schemeOf(port, siblings), host, port.publish);
   }
 
   /** The base URLs for OpenAI clients. */

@@ -2,7 +2,7 @@
 //
 // D1. The journal has a project before its originals change, and until it runs again, in orion or under Compose.
 // D2. The originals run again only once the app has stopped, and unasked only if no client can have reached it.
-// D3. The command never ends without naming a project that it has stopped.
+// D3. The command never ends without naming a project that it has stopped. If it is killed, `orion status` does (unfinished.ts).
 // D4. A conversion that cannot continue, and has left no app, is undone by the next command.
 // D5. Every check of a start is made for the plan, and again just before the project stops (rehearsal.ts).
 // D6. Bound projects (B2 of groups.ts) all stop before the first starts, keep their originals until all work, and return only together.
@@ -10,17 +10,22 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { validName } from '../../../importing/compose/translate/names.ts';
-import { editsOf } from '../../../importing/draft.ts';
+import { editsOf, type ManifestDraft } from '../../../importing/draft.ts';
+import { groupedLines, type Note } from '../../../importing/grouping.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
+import { survivalLine } from '../../../views/apps/survival-line.ts';
+import { namesText } from '../../../views/explain/loss.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { adoptionLock, exclusively } from '../../machine-lock.ts';
 import { LiveLines } from '../../output/live-lines.ts';
+import { readSafeguards } from '../apps/safeguards.ts';
 import { ImportingCommand, type ImportRequest } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
 import { settledApp } from '../services/protect/progress.ts';
@@ -29,17 +34,18 @@ import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { deleteRoutes, protectServed, reloadProxies, routesInLabels, storeEntry } from './access/apply.ts';
 import { arrange, type Arrangement } from './access/arrangement.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
-import { commonChanges } from './changes.ts';
+import { commonChanges, notesOf, notesOfDraft } from './changes.ts';
 import { dataOf } from './data.ts';
 import { boundSetsOf, joins } from './groups.ts';
 import { readProjects } from './host/projects.ts';
-import { saveFile } from './host/written-file.ts';
+import { saveFile, writtenFileOf } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
 import { imagesOn, readMachine } from './machine.ts';
 import { fenceNoteOf, readSurroundings } from './needs.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { arePresent, awaitNames, commandsToRestore, restore, retire } from './originals.ts';
-import { type Machine, type Plan, planAdoption, type Step } from './plan.ts';
+import { outcomeOf } from './outcome.ts';
+import { becomesApp, type Item, type Machine, type Plan, planAdoption, type Step } from './plan.ts';
 import { pushLocalImages } from './preparation.ts';
 import { refusalsOf, type Rehearsal } from './rehearsal.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
@@ -60,7 +66,6 @@ interface Member extends Step {
 }
 
 const titles = {
-  adopted: 'adopted',
   returned: 'not adopted, and as before',
   unfinished: 'unfinished, and MAY NOT BE RUNNING',
   untouched: 'not begun',
@@ -99,8 +104,8 @@ export class AdoptCommand extends ImportingCommand {
   override cluster = undefined;
   readonly #engine = new Engine(() => engineSocket(this.context.env));
 
-  /** The adopted apps whose verdict has to wait for the shared directories. Undefined if none has. */
-  #unreported: string[] | undefined;
+  /** The notes that the user has seen, as JSON. */
+  readonly #noted = new Set<string>();
 
   get #journal(): Journal {
     return new Journal(this.context.env);
@@ -136,14 +141,15 @@ export class AdoptCommand extends ImportingCommand {
       .filter(({ subject }) => !posts.some(({ project, parent }) => project === subject.project && parent))
       .map(({ item }) => item);
     const taken = plan.steps.filter(({ item }) => item.action === 'adopt');
-    const steps = taken.filter(({ item }) => item.isReplaced !== true);
+    const steps = taken.filter(({ item }) => becomesApp(item));
     const retired = posts.filter(({ project }) => taken.some(({ subject }) => subject.project === project));
     const chosen = directories.length === 0 ? undefined : subjects.map(({ name }) => name);
     const sharedData = (): SharedData | undefined => this.#sharedData(plan, setting, chosen);
     const pending = (await sharedData()?.plan()) ?? [];
     const isFinal = this.dryRun || taken.length + pending.length === 0;
-    if (isFinal || this.showsTable) await this.show({ items }, planViews);
-    else this.say(planViews.table({ items }, this.tableStyle('table')).trimEnd());
+    const views = planViews(this.verbose);
+    if (isFinal || this.showsTable) await this.show({ items }, views);
+    else this.say(views.table({ items }, this.tableStyle('table')).trimEnd());
     this.warn(plan.warnings);
     const leftOver = plan.steps.flatMap(({ subject, item }) =>
       item.action === 'leave' && subjects.includes(subject) ? subject : [],
@@ -153,12 +159,10 @@ export class AdoptCommand extends ImportingCommand {
     for (const line of pending) this.say(line);
     if (!this.dryRun && retired.length === 0) await this.#retirement.restore();
     const adopted = new Set(taken.map(({ subject }) => subject.name));
-    const notes = [
-      steps.length === 0 ? [] : commonChanges,
-      fenceNoteOf(steps) ?? [],
-      posts.flatMap((one) => offersOf(one, adopted)),
-    ];
-    for (const note of notes.flat()) this.say(`note: ${printable(note)}`);
+    const details = [steps.length === 0 ? [] : commonChanges, fenceNoteOf(steps) ?? []];
+    for (const detail of details.flat()) this.detail(`note: ${detail}`);
+    this.#sayNew(steps.flatMap(({ subject }) => notesOf(subject)));
+    for (const offer of posts.flatMap((one) => offersOf(one, adopted))) this.say(`note: ${printable(offer)}`);
     if (taken.length + pending.length === 0) this.say('there is nothing to adopt');
     const staying = plan.steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : []));
     const store = (): Promise<void> =>
@@ -169,26 +173,33 @@ export class AdoptCommand extends ImportingCommand {
       if (!this.yes) await confirm(this.context, `this removes ${gone} from the setting orion-hosts`);
       await store();
     }
-    if (isFinal) return this.dryRun ? undefined : this.#convertShared(sharedData(), []);
+    if (this.dryRun) return;
+    if (isFinal) return this.#conclude(await this.#convertShared(sharedData(), []), items, setting);
     const names = steps.map(({ subject }) => subject.name);
     const effects = [
-      ...(steps.length > 0 ? [`stops and converts ${names.join(', ')}, one after the other`] : []),
+      ...(steps.length > 0 ? [`stops and converts ${namesText(names)}, one after the other`] : []),
       ...(retired.length > 0 ? [`replaces ${retired.map(({ name }) => name).join(', ')}`] : []),
       ...(pending.length > 0 ? ['turns those directories into volumes, for which their apps restart'] : []),
     ];
     if (!this.yes) await confirm(this.context, `this ${effects.join(', and ')}`);
     await store();
-    if (steps.some(({ neighbours }) => neighbours.deferred?.length)) this.#unreported = [];
     const results = await despiteHangup(this.context, (signal) =>
       this.#retirement.around(retired, names, () => this.#convertAll(steps, setting, arrangement, signal)),
     );
-    if (this.exitCode !== exitInterrupted && ![...results.values()].includes('unfinished'))
-      await this.#convertShared(sharedData(), steps);
-    this.warn(plan.warnings);
+    const apps = steps.map(({ subject }) => subject).filter(({ name }) => results.get(name) === 'adopted');
+    const written = apps.filter(({ project }) => project.source === 'containers').map(({ name }) => name);
+    if (written.length > 0)
+      this.say(
+        `note: to change ${namesText(written)} from now on, edit and start ${writtenFileOf(written.length > 1 ? 'NAME' : written.join(), this.context.env)}`,
+      );
+    if (this.exitCode !== exitInterrupted && ![...results.values()].includes('unfinished')) {
+      const changed = await this.#convertShared(sharedData(), steps);
+      await this.#conclude([...new Set([...apps.map(({ name }) => name), ...changed])], items, setting);
+    }
     if (this.showsTable) return;
     await this.show(
       { items: items.map((item) => Object.assign({ result: results.get(item.project) }, item)) },
-      planViews,
+      views,
     );
   }
 
@@ -204,22 +215,74 @@ export class AdoptCommand extends ImportingCommand {
     return new SharedData(this.client(), { node, apps, skipped, neighbours: staying }, this.terminal);
   }
 
-  async #convertShared(sharedData: SharedData | undefined, steps: readonly Step[]): Promise<void> {
+  /** Returns the apps that have changed. */
+  async #convertShared(
+    sharedData: SharedData | undefined,
+    steps: readonly Step[],
+  ): Promise<readonly string[]> {
     const expected = new Map(
       steps.map(({ subject, neighbours }) => [subject.name, neighbours.deferred ?? []]),
     );
     try {
       const { apps = [], hasFailed = false } = (await sharedData?.convert(expected)) ?? {};
       if (hasFailed) this.exitCode = exitFailed;
-      for (const app of new Set([...(this.#unreported ?? []), ...apps])) {
-        await settledApp(this.client(), app, this.terminal);
-        await super.saySurvival(this.client(), app);
-      }
+      return apps;
     } catch (error) {
       if (!(error instanceof Detached)) throw error;
       this.say('the conversion continues: run the same command again to finish it');
       this.exitCode = exitInterrupted;
+      return [];
     }
+  }
+
+  /** Waits for the first copies of the apps `names`, and says once for all whether they survive. The next step is a backup. */
+  async #conclude(
+    names: readonly string[],
+    items: readonly Item[],
+    { isReplaceable }: Pick<Machine, 'isReplaceable'>,
+  ): Promise<void> {
+    if (names.length === 0 || this.exitCode === exitInterrupted) return;
+    const client = this.client();
+    try {
+      await interruptible(async ({ signal }) => {
+        for (const name of names) if (!signal.aborted) await settledApp(client, name, this.terminal);
+      });
+      const apps = (await client.apps()).filter(({ metadata }) => names.includes(metadata.name));
+      for (const app of apps) this.detail(printable(survivalLine(app)));
+      for (const line of outcomeOf(apps, items, !isReplaceable)) this.say(printable(line));
+      for (const app of apps) {
+        const { backup } = await readSafeguards(client, app);
+        if (backup?.needsAction === true) return this.say(printable(backup.text));
+      }
+    } catch (error) {
+      // The adoption has succeeded.
+      if (!isOrionError(error)) throw error;
+      this.warn([`\`orion get apps\` failed: ${error.message}`]);
+    }
+  }
+
+  /** Similar notes share a line, and none is repeated. */
+  #sayNew(notes: readonly Note[]): void {
+    const fresh = notes.filter((one) => !this.#noted.has(JSON.stringify(one)));
+    for (const one of fresh) this.#noted.add(JSON.stringify(one));
+    for (const line of groupedLines(fresh, { isUrgent: false })) this.say(`note: ${printable(line)}`);
+  }
+
+  /** The plan has shown most of them. */
+  protected override sayNotes(draft: ManifestDraft): void {
+    this.#sayNew(notesOfDraft(draft));
+  }
+
+  /** Each app gets one line with its links once it is adopted. */
+  protected override async printUrls(): Promise<void> {}
+
+  /** A failure to read the links must not end the adoption of the others. */
+  async #sayAdopted({ name, draft }: Subject, width: number): Promise<void> {
+    const services = (draft?.services ?? []).map((one) => one.name);
+    const urls = await this.urlsOf(this.client(), services, { orReplica: false }).catch(() => []);
+    const line = `adopted: ${[name.padEnd(width), ...urls].join('  ').trimEnd()}`;
+    if (this.showsTable) this.print(`${line}\n`);
+    else this.say(line);
   }
 
   /** D5. A project that is refused can hold back others, and changes what they may convert, so this repeats until none is. */
@@ -236,7 +299,7 @@ export class AdoptCommand extends ImportingCommand {
       if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return plan;
       const known = refusals.size;
       const checked = plan.steps
-        .filter(({ subject, item }) => item.action === 'adopt' && !item.isReplaced && !subject.isBegun)
+        .filter(({ subject, item }) => becomesApp(item) && !subject.isBegun)
         // The cluster would refuse the ports of a proxy while it has the routes that give way to it.
         .filter(({ subject }) => imitationsOf(subject.name).length === 0);
       await this.#counting('checking', async (count) => {
@@ -266,20 +329,24 @@ export class AdoptCommand extends ImportingCommand {
     }
   }
 
+  /** Shows the step of `work` on `project` while it lasts. */
+  async #showing<T>(project: string, work: (show: (step: string) => void) => Promise<T>): Promise<T> {
+    const lines = this.liveLines();
+    try {
+      return await work((step) => lines.show([{ key: project, text: `${project}: ${step}` }]));
+    } finally {
+      lines.show([]);
+    }
+  }
+
   #rehearsal(node: string, hosts: Rehearsal['hosts']): Rehearsal {
     return { client: this.client(), terminal: this.terminal, node, hosts };
   }
 
-  protected override async saySurvival(
-    client: OrionClient,
-    name: string,
-    compose?: ComposeStart,
-  ): Promise<void> {
-    if (this.#unreported === undefined) await super.saySurvival(client, name, compose);
-    else this.#unreported.push(name);
-  }
+  /** `#conclude` says it for all apps. */
+  protected override async saySurvival(): Promise<void> {}
 
-  /** Standard output has only the plan. */
+  /** Standard output has only the plan and the adopted apps. */
   protected override async showApplied(): Promise<void> {}
 
   async #readCluster(): Promise<Omit<Setting, 'begun'> & Pick<Machine, 'isReplaceable'>> {
@@ -291,7 +358,11 @@ export class AdoptCommand extends ImportingCommand {
       ]);
       const hasVote = peers.some(({ id, voter }) => voter && id === localNode);
       const isReplaceable = workersOf(nodes).length > 1 && (!hasVote || cluster.data?.keepsQuorum === true);
-      if (this.dryRun) return { cluster, localNode, isReplaceable };
+      if (this.dryRun) {
+        if (localNode === undefined || cluster.stacks?.isAdmin === false)
+          this.say('note: the plan of an admin on a node makes more checks, and may leave more projects');
+        return { cluster, localNode, isReplaceable };
+      }
       if (localNode === undefined)
         throw new OrionError(
           'CONFLICT',
@@ -303,7 +374,9 @@ export class AdoptCommand extends ImportingCommand {
     } catch (error) {
       if (!this.dryRun || !isOrionError(error, 'UNREACHABLE', 'UNAUTHENTICATED')) throw error;
       const cause = error.code === 'UNREACHABLE' ? 'no cluster responds' : 'you are not logged in';
-      this.say(`note: ${cause}, so the plan assumes three machines like this one`);
+      this.say(
+        `note: ${cause}, so the plan assumes three machines like this one. On a node, it makes more checks`,
+      );
       return { cluster: assumedCluster, localNode: 'this-machine', isReplaceable: true };
     }
   }
@@ -441,6 +514,7 @@ export class AdoptCommand extends ImportingCommand {
         ? -1
         : 2 * guestsOf(step).length + Number(servedBy(step.subject.name).length === 0);
     const ranked = steps.toSorted((a, b) => rankOf(a) - rankOf(b));
+    const width = Math.max(...steps.map(({ subject }) => subject.name.length));
     for (const { bound } of ranked.filter(
       (step, at) => ranked.findLastIndex((one) => one.bound === step.bound) === at,
     )) {
@@ -469,10 +543,11 @@ export class AdoptCommand extends ImportingCommand {
         results.set(name, result);
         const automatic = result === 'adopted' ? await protectServed(this.client(), servedBy(name)) : [];
         if (automatic.length > 0)
-          this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
+          this.detail(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
         if (result === 'unfinished') continue;
         this.warn(await reloadProxies(this.#engine, subject));
         this.#journal.end(name);
+        if (result === 'adopted') await this.#sayAdopted(subject, width);
       }
       if (result === 'unfinished' || signal.aborted) break;
     }
@@ -499,8 +574,8 @@ export class AdoptCommand extends ImportingCommand {
         const refusals = await refusalsOf(subject, neighbours, rehearsal); // D5
         if (refusals.length > 0) throw new OrionError('CONFLICT', `${name}: ${refusals.join('\n')}`);
         if (isBegun) continue;
-        const say = (text: string): void => this.say(printable(`${name}: ${text}`));
-        this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));
+        const { env } = this.context;
+        this.warn(await this.#showing(name, (say) => pushLocalImages(this.client(), project, { env, say })));
         saveFile(project);
       }
       return set.map((step) => {
@@ -532,10 +607,6 @@ export class AdoptCommand extends ImportingCommand {
     };
     const [started, failed] = [new Map<Member, ComposeStart>(), new Array<Member>()];
     try {
-      const them = members.length > 1 ? 'them together' : 'it';
-      this.say(
-        `${names.join(', ')}: stopping ${them} for the conversion. If this command is interrupted, run it again.`,
-      );
       for (const [at, member] of members.entries()) {
         const isStranded = failed.some(({ subject }) => joins(member.subject, subject));
         const end = isStranded ? 'refused' : await this.#start(client, member, members.slice(at + 1));
@@ -584,8 +655,11 @@ export class AdoptCommand extends ImportingCommand {
     let hasSent = false;
     this.exitCode = exitOk;
     try {
-      for (const one of later.toReversed()) await this.#retire(one);
-      const begun = await this.#retire(member);
+      const begun = await this.#showing(subject.name, async (show) => {
+        show('stopping it. If this command is interrupted, run it again');
+        for (const one of later.toReversed()) await this.#retire(one);
+        return this.#retire(member);
+      });
       // Once the cluster has the app, its originals may be gone, and the journal has their files.
       const { layers, obstacles = [] } =
         (isInCluster(subject) ? undefined : await subject.project.readLayers?.(source)) ?? {};
@@ -611,8 +685,6 @@ export class AdoptCommand extends ImportingCommand {
       hasSent = true;
       await this.startImported(client, compose.draft, requestOf(member), compose);
       if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
-      if (source === 'containers')
-        this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
       return compose;
     } catch (error) {
       if (error instanceof Detached) return 'detached';
@@ -678,7 +750,7 @@ export class AdoptCommand extends ImportingCommand {
     return results.includes('unfinished') ? 'unfinished' : 'returned';
   }
 
-  async #restore(app: string, originals: Begun['originals']): Promise<Result> {
+  async #restore(app: string, originals: Begun['originals']): Promise<Exclude<Result, 'adopted'>> {
     const problems = await restore(this.#engine, originals);
     for (const problem of problems) this.say(printable(`error: ${app} does not run as before: ${problem}`));
     return problems.length > 0 ? 'unfinished' : 'returned';

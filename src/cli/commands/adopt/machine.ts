@@ -61,13 +61,15 @@ export async function readMachine(
   const { freeBytes } = await readDiskSpace(existsSync('/var/lib') ? '/var/lib' : '/');
   const assumed = assumedSite({ spareBytes: own?.spareBytes ?? freeBytes, isOnNetwork });
   const needed = subjects.flatMap((one) => neededOf(one, isOnNetwork));
+  const others = client === undefined ? [] : await readOthers(client, localNode, needed, isOnNetwork);
   const site: Site = {
     ...assumed,
     ...paths,
     hardLinkedWith: (path) => own?.findings.get(path)?.hardLinked?.[0],
     refusalOf: (path) => own?.findings.get(path)?.refusal,
     firewall: own?.firewalls && { ...own.firewalls, bridgeOf },
-    ...(client && { others: await readOthers(client, localNode, needed, isOnNetwork) }),
+    // A cluster of one machine assumes the same later ones as a plan without a cluster.
+    ...(others.length > 0 && { others }),
   };
   return {
     site,

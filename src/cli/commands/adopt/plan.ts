@@ -29,11 +29,14 @@ export interface Item {
   readonly source: 'file' | 'containers';
   /** Whether it would survive the loss of this machine. */
   readonly survives: Survives;
+  /** Only while the cluster is too small to replace this machine: what `survives` becomes once it has grown. */
+  readonly outlook?: Survives;
   /** What is copied. Absent if it cannot be measured. */
   readonly bytes?: number | undefined;
   readonly downtimeSeconds?: number | undefined;
   /** It becomes no app: orion's updates and checks replace it. */
   readonly isReplaced?: true;
+  /** If it stays, or would not survive in a cluster of any size, the first one says why. */
   readonly reasons: readonly string[];
 }
 
@@ -100,7 +103,7 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
     const item: Item =
       reasons === undefined
         ? postOf(subject, machine.posts) === undefined
-          ? adoption(subject, groups.groupOf(subject), outlooks, machine)
+          ? adoption(subject, groups.groupOf(subject), outlooks)
           : replacement(subject)
         : {
             project,
@@ -120,11 +123,25 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
     .filter(({ isBegun }) => isBegun)
     .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
   const hasRouter = machine.site?.others.some(({ keepsWebPorts }) => keepsWebPorts !== true) ?? true;
+  const weighed = withAccess(withNeeds(steps, machine.surroundings), hasRouter);
   return {
-    steps: withAccess(withNeeds(steps, machine.surroundings), hasRouter),
+    steps: machine.isReplaceable ? weighed : weighed.map(inSmallCluster),
     staying: tools.among(all.filter((one) => !taken.includes(one) && !isVariant(one, taken))),
     warnings: [...all.flatMap(warningOf), ...halted],
   };
+}
+
+export const becomesApp = ({ action, isReplaced }: Item): boolean =>
+  action === 'adopt' && isReplaced !== true;
+
+/** The verdict in a cluster that is large enough. A plan without a cluster gives the same one. */
+export const verdictOf = ({ outlook, survives }: Item): Survives => outlook ?? survives;
+
+function inSmallCluster(step: Step): Step {
+  const { item } = step;
+  if (!becomesApp(item)) return step;
+  const reasons = [...item.reasons, 'automatic failover begins with three machines, or two and a witness'];
+  return { ...step, item: { ...item, survives: 'no', outlook: item.survives, reasons } };
 }
 
 /** orion has it already, and its containers no longer run. */
@@ -272,14 +289,12 @@ function adoption(
   subject: Subject,
   group: readonly Subject[],
   outlooks: ReadonlyMap<Subject, Outlook>,
-  machine: Machine,
 ): Item {
   const { name, project, isBegun } = subject;
   const outlook = present(outlooks.get(subject), 'an adopted project has an outlook');
   const others = group.filter((one) => one !== subject);
   const tied = outlook.ties.length > 0 ? [] : others.filter((one) => outlooks.get(one)?.ties.length);
   const ties = [
-    ...(machine.isReplaceable ? [] : ['automatic failover begins with three machines, or two and a witness']),
     ...outlook.ties,
     ...(tied.length > 0 ? [`it moves only with ${namesOf(tied)}, which cannot leave this machine`] : []), // A2
   ];
@@ -296,8 +311,9 @@ function adoption(
     downtimeSeconds:
       bytes === undefined ? undefined : restartSeconds + Math.round(stoppedBytes / copiedBytesPerSecond),
     reasons: [
-      ...(isBegun ? ['an earlier command has begun it'] : []),
       ...ties,
+      ...(isManual ? ['its data has the setting `failover: manual`'] : []),
+      ...(isBegun ? ['an earlier command has begun it'] : []),
       ...(others.length > 0 && tied.length === 0 ? [`it moves together with ${namesOf(others)}`] : []),
       ...project.differences.map((one) => `taken from its containers: ${one}`),
       ...changesOf(subject),

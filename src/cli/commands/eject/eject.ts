@@ -27,6 +27,7 @@ import { type Caller, callerOf } from '../../install/user.ts';
 import { interruptible } from '../../interruptible.ts';
 import { ejectionLock, exclusively } from '../../machine-lock.ts';
 import { ClientCommand } from '../../orion-command.ts';
+import { verboseOption } from '../../output/output.ts';
 import { readProject } from '../services/kept-compose.ts';
 import {
   type CopiedImage,
@@ -39,7 +40,7 @@ import {
 } from './contents.ts';
 import { EjectDirectory } from './directory.ts';
 import { devicesHere, LocalEngine, movedPortsHere } from './machine.ts';
-import { enginePathsOf, notesOn, otherUsersOf } from './notes.ts';
+import { detailsOn, enginePathsOf, notesOn, otherUsersOf } from './notes.ts';
 import { whileStopped } from './stopping.ts';
 
 /** A lost SSH session or a timeout must not leave the app stopped. */
@@ -51,12 +52,13 @@ export class EjectCommand extends ClientCommand {
     category: 'Apps',
     description: 'Stop an app, and write a directory in which Docker Compose continues it.',
     details:
-      'The directory has the images, variables, secrets and files of its containers, and the data of their volumes. The app and its volumes stay in the cluster. It needs the role admin, and root if the app has files or volumes.',
+      'The directory has the images, variables, secrets and files of its containers, and the data of their volumes. Its notes.txt says what differs, and what another machine needs. The app and its volumes stay in the cluster. It needs the role admin, and root if the app has files or volumes.',
     examples: [['Leave orion with one app', '$0 eject app/photos ./photos']] as [string, string][],
   };
 
   word = Option.String({ name: 'APP' });
   target = Option.String({ name: 'DIR' });
+  override verbose = verboseOption();
   override cluster = undefined;
 
   /** The user whose login it uses, if root has none. */
@@ -128,31 +130,43 @@ export class EjectCommand extends ClientCommand {
       if (file === undefined) continue;
       loads.set(file, await engine.load(image, directory.pathOf(file), signal));
     }
-    const notes = notesOn(app, volumes, (await client.listAll('routes')).items, others);
-
-    // E1.
-    await whileStopped(app, { client, signal, say: (text) => this.say(text) }, async (assertUntouched) => {
-      for (const volume of await readVolumes(client, app)) await this.#copyVolume(volume, app, copying);
-      for (const service of services) {
-        for (const { source } of volumeBindsOf(service.spec)) await directory.assertNoLink(source);
-        createMountPoints(service, directory);
-      }
-      await assertUntouched();
-      await directory.complete(files);
-      await client.stopApp(app.name, { eject: true });
-    });
-    if (!(await engine.awaitRemoval(names)))
-      this.say('warning: its stopped containers still have the names that Compose needs: see `orion doctor`');
-
-    if (whyWritten !== undefined)
-      this.say(`note: compose.yaml is written from the app, because ${printable(whyWritten)}`);
-    for (const note of notes) this.say(`note: ${printable(note)}`);
+    const notes = [...notesOn(app, volumes, (await client.listAll('routes')).items, others)];
     const elsewhere = [
       ...Array.from(loads.keys(), (file) => `docker load -i ${file}`),
       ...externalNetworks.map((name) => `docker network create ${name}`),
     ];
-    if (elsewhere.length > 0)
-      this.say(`note: on another machine, first run: ${printable(elsewhere.join('; '))}`);
+    const details = [
+      ...(whyWritten === undefined ? [] : [`compose.yaml is written from the app, because ${whyWritten}`]),
+      ...detailsOn(app),
+      ...(elsewhere.length === 0 ? [] : [`on another machine, first run: ${elsewhere.join('; ')}`]),
+    ];
+
+    const lines = this.liveLines();
+    const step = (text?: string): void => lines.show(text === undefined ? [] : [{ key: 'step', text }]);
+    // E1.
+    await whileStopped(
+      app,
+      { client, signal, step, say: (text) => this.say(text) },
+      async (assertUntouched) => {
+        for (const volume of await readVolumes(client, app)) {
+          step(`copying volume/${volume.metadata.name}`);
+          notes.push(...(await copyVolume(volume, app, copying)));
+        }
+        for (const service of services) {
+          for (const { source } of volumeBindsOf(service.spec)) await directory.assertNoLink(source);
+          createMountPoints(service, directory);
+        }
+        await assertUntouched();
+        const kept = [...notes, ...details].map((line) => `${printable(line)}\n`).join('');
+        await directory.complete({ ...files, ...(kept !== '' && { 'notes.txt': kept }) });
+        await client.stopApp(app.name, { eject: true });
+      },
+    );
+    if (!(await engine.awaitRemoval(names)))
+      this.say('warning: its stopped containers still have the names that Compose needs: see `orion doctor`');
+
+    for (const detail of details) this.detail(`note: ${printable(detail)}`);
+    for (const note of notes) this.say(`note: ${printable(note)}`);
     // Only the user who has filled the directory can enter it.
     const sudo = this.context.env['SUDO_USER'] === undefined ? [] : ['sudo'];
     const commands = [
@@ -161,23 +175,31 @@ export class EjectCommand extends ClientCommand {
     ].map((words) => lineOf({ kind: 'words', words: [...sudo, 'docker', ...words] }));
     this.print(`app/${app.name} is stopped, and its volumes stay. Continue it: ${commands.join(' && ')}\n`);
   }
+}
 
-  async #copyVolume(volume: Volume, app: AppMembers, { client, directory }: Copying): Promise<void> {
-    const { metadata, spec, status } = volume;
-    const { name } = metadata;
-    if (status.phase === 'pending') return directory.addTree(volumePathOf(name));
-    this.say(`copying volume/${name}`);
-    // While another app runs on the volume, only a copy shows one moment.
-    const { items: replicas } = await client.listAll('assignments');
-    const others = otherUsersOf(volume, app);
-    const isInUse = replicas.some((one) => others.includes(one.spec.service) && isReserving(one));
-    if (isInUse && spec.exclude !== undefined)
-      this.say(`note: data/${name} lacks its excluded paths, because another app runs on the volume`);
-    const withExcluded = (spec.exclude !== undefined && !isInUse) || undefined;
-    await directory.addTree(volumePathOf(name), (archive, signal) =>
-      client.exportVolume(name, archive, { signal, withExcluded }),
-    );
+/** Returns a note if the copy lacks something. */
+async function copyVolume(
+  volume: Volume,
+  app: AppMembers,
+  { client, directory }: Copying,
+): Promise<readonly string[]> {
+  const { metadata, spec, status } = volume;
+  const { name } = metadata;
+  if (status.phase === 'pending') {
+    await directory.addTree(volumePathOf(name));
+    return [];
   }
+  // While another app runs on the volume, only a copy shows one moment.
+  const { items: replicas } = await client.listAll('assignments');
+  const others = otherUsersOf(volume, app);
+  const isInUse = replicas.some((one) => others.includes(one.spec.service) && isReserving(one));
+  const withExcluded = (spec.exclude !== undefined && !isInUse) || undefined;
+  await directory.addTree(volumePathOf(name), (archive, signal) =>
+    client.exportVolume(name, archive, { signal, withExcluded }),
+  );
+  return isInUse && spec.exclude !== undefined
+    ? [`data/${name} lacks its excluded paths, because another app runs on the volume`]
+    : [];
 }
 
 async function assertEjectable(client: OrionClient, { name, services }: AppMembers): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { gpusOf } from '../../../importing/eject/service.ts';
+import { groupBy } from '../../../lib/group-by.ts';
 import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Route, Service, Volume } from '../../../model/objects.ts';
 import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
@@ -24,6 +25,7 @@ export function otherUsersOf({ status }: Volume, app: AppMembers): readonly stri
   return status.usedBy.filter((user) => !members.has(user));
 }
 
+/** What the user must provide, or do without, before the app continues. */
 export function notesOn(
   app: AppMembers,
   volumes: readonly Volume[],
@@ -38,7 +40,7 @@ export function notesOn(
     .flatMap(({ spec }) => joinedServicesOf(spec))
     .filter((name) => others.some(({ metadata }) => metadata.name === name));
   return [
-    ...app.services.flatMap(notesOnService),
+    ...linesOf(app, gapsOf),
     guests.length > 0 &&
       `these services share a namespace with it, and cannot run in orion without it: ${guests.join(', ')}`,
     joined.length > 0 &&
@@ -54,32 +56,54 @@ export function notesOn(
   ].filter((note) => typeof note === 'string');
 }
 
-function notesOnService(service: Service): readonly (string | false)[] {
-  const { metadata, spec } = service;
-  const { name } = metadata;
-  const node = boundNode(service, 0) ?? 'its node';
+/** The differences that need no step now. */
+export const detailsOn = (app: AppMembers): readonly string[] => linesOf(app, differencesOf);
+
+/** Services with the same note share a line. */
+const linesOf = (
+  { services }: AppMembers,
+  textsOf: (service: Service) => readonly (string | false)[],
+): readonly string[] =>
+  [
+    ...groupBy(
+      services.flatMap((one) =>
+        textsOf(one).flatMap((text) => (text === false ? [] : { name: one.metadata.name, text })),
+      ),
+      ({ text }) => text,
+    ),
+  ].map(([text, all]) => `${all.map(({ name }) => name).join(', ')}: ${text}`);
+
+function gapsOf(service: Service): readonly (string | false)[] {
+  const { spec } = service;
   const paths = mountsHere(spec)
     .map(({ source }) => source)
     .filter((source) => !isSystemPath(source));
   const inEngine = enginePathsOf(service);
+  return [
+    paths.length > 0 &&
+      `these paths of ${boundNode(service, 0) ?? 'its node'} are not copied: ${paths.join(', ')}`,
+    inEngine.length > 0 &&
+      `each replica has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,
+    hasLayer(spec) &&
+      'Compose does not unpack /orion/layer, which has the files that it had outside its volumes at its adoption: get them with `orion cp` while the app exists',
+    spec.hooks !== undefined && 'its hooks are left out',
+    gpusOf(spec) > 0 && 'it needs a GPU: check that the Compose files ask for one',
+  ];
+}
+
+function differencesOf(service: Service): readonly (string | false)[] {
+  const { spec } = service;
   const origins = originsOf(service, spec).map((one) => `${one.node}:${one.path}`);
   return [
     origins.length > 0 &&
-      `${name} gets its read-only files as of the last \`orion start\`, and not later changes in ${origins.join(', ')}`,
-    paths.length > 0 && `${name} mounts paths of ${node}, which are not copied: ${paths.join(', ')}`,
-    inEngine.length > 0 &&
-      `each replica of ${name} has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,
-    hasLayer(spec) &&
-      `Compose does not unpack /orion/layer, which has the files that ${name} had outside its volumes at its adoption: get them with \`orion cp\` while the app exists`,
-    spec.everyNode === true && `${name} runs on one machine only`,
+      `it gets its read-only files as of the last \`orion start\`, and not later changes in ${origins.join(', ')}`,
+    spec.everyNode === true && 'it runs on one machine only',
     ...[...(spec.devices ?? []), ...(spec.mounts ?? [])].map(
       ({ source, optional }) =>
         optional === true &&
         (existsSync(source)
-          ? `on a machine without ${source}, remove it from ${name}`
-          : `${name} runs without ${source}, which this machine lacks`),
+          ? `on a machine without ${source}, remove that from the Compose files`
+          : `it runs without ${source}, which this machine lacks`),
     ),
-    spec.hooks !== undefined && `the hooks of ${name} are left out`,
-    gpusOf(spec) > 0 && `${name} needs a GPU: check that the Compose files ask for one`,
   ];
 }

@@ -16,6 +16,8 @@ const stopMs = 120_000;
 interface Stopping {
   readonly client: OrionClient;
   readonly say: (text: string) => void;
+  /** Shows what the command is doing, or that it has ended. */
+  readonly step: (text?: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -26,23 +28,25 @@ const generationsOf = (all: readonly Service[]): string =>
 /** `work` gets a function that throws if the app has been changed or started since its stop. */
 export async function whileStopped(
   app: AppMembers,
-  { client, say, signal }: Stopping,
+  { client, say, step, signal }: Stopping,
   work: (assertUntouched: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
   const running = app.services.filter(({ spec }) => spec.stopped !== true);
   signal.throwIfAborted();
   try {
-    if (running.length > 0)
-      say(`stopping app/${app.name}; if this command is killed: orion start app/${app.name}`);
     const { services, warnings } = await stopApp(client, app, { ejecting: true });
     for (const warning of warnings) say(`warning: ${warning}`);
+    if (running.length > 0)
+      step(`stopping app/${app.name}; if this command is killed: orion start app/${app.name}`);
     await waitForEnd(client, app, signal);
     await work(async () => {
       const now = (await readApp(client, app.name)).services;
       if (revisionsOf(now) !== revisionsOf(app.services) || generationsOf(now) !== generationsOf(services))
         throw new OrionError('CONFLICT', `app/${app.name} was changed during the copy: try again.`);
     });
+    step();
   } catch (error) {
+    step();
     try {
       if (running.length === app.services.length) await client.startApp(app.name);
       else for (const { metadata } of running) await client.start(metadata.name);

@@ -15,6 +15,7 @@ import { failoverWarning } from '../../../views/explain/volume-text.ts';
 import { VolumeNames } from '../../../views/volumes/volume-names.ts';
 import { confirm } from '../../confirm.ts';
 import { exitFailed } from '../../exit.ts';
+import { verboseOption } from '../../output/output.ts';
 import { clientOfPeer } from '../cluster-facts.ts';
 import { MachineCommand } from '../machine-command.ts';
 import { agentDirectory, type InstalledMachine, stoppedPeerOf } from '../machine.ts';
@@ -25,7 +26,7 @@ import { addToContexts, callerOf } from '../user.ts';
 import { type Failover, failOver, groupNamesOf, isPromised, readRemainder } from './fail-over.ts';
 import { ownCopyTime } from './own-copies.ts';
 import { type Preview, previewOf } from './preview.ts';
-import { aftermath, outcomeText, warnings } from './report.ts';
+import { aftermath, failoverSummary, outcomeText, warnings } from './report.ts';
 import { hasLeader, isMachineOn, type Survey, survey } from './survey.ts';
 
 type Promised = Preview['promised'];
@@ -44,6 +45,7 @@ export class ClusterTakeoverCommand extends MachineCommand {
   };
 
   yes = Option.Boolean('--yes', false, { description: 'Confirm that the lost machines are off' });
+  override verbose = verboseOption();
 
   protected override async run(): Promise<void> {
     if (this.hasRunAsRoot()) return;
@@ -73,14 +75,14 @@ export class ClusterTakeoverCommand extends MachineCommand {
     const isBegun = state.found.voters.join() === machine.name && state.nodes.some(isTakenOver); // T2
     if (isBegun && state.gaveWayTo === undefined) return assertRunning(read, new Map());
     const found = await this.#survey(state, machine);
-    const { lines, promised } = previewOf({
+    const { lines, summary, promised } = previewOf({
       state,
       self: machine.name,
       lost: found.lost,
       copyTimeOf: (volume) => ownCopyTime(directory, volume),
       nowMs: Date.now(),
     });
-    this.print(paragraphs(lines, warnings(state, found)));
+    this.print(paragraphs(this.verbose ? lines : summary, warnings(state, found)));
     if (!this.yes) await this.#confirm(found, () => this.#survey(state, machine)); // T1
     // The agent of this machine follows it even if its peer has given way, or was removed.
     forgetSigners(agentDirectory(directory));
@@ -145,14 +147,16 @@ export class ClusterTakeoverCommand extends MachineCommand {
     );
     this.volumeNames = new VolumeNames(volumes);
     await this.#confirmLosses(failovers.filter((one) => !isPromised(one, promised ?? new Map())));
-    for (const failover of failovers) await this.#failOver(client, failover);
+    const done: Failover[] = [];
+    for (const failover of failovers) if (await this.#failOver(client, failover)) done.push(failover);
+    for (const line of failoverSummary(done)) this.print(`${line}\n`);
     for (const { volume, reason } of blocked)
       this.print(`${subjectOf(volume)} cannot fail over: ${reason}\n`);
     if (promised === undefined && failovers.length === 0)
       this.print(
         `${name} has taken over already: there is nothing ${blocked.length > 0 ? 'else ' : ''}to do.\n`,
       );
-    this.print(paragraphs(...(await aftermath(client, lost))));
+    for (const line of await aftermath(client, lost)) this.print(`${line}\n`);
   }
 
   /** A context from before this machine joined names only the lost ones. */
@@ -172,16 +176,18 @@ export class ClusterTakeoverCommand extends MachineCommand {
       await confirm(this.context, 'this fails these volumes over, to finish the takeover');
   }
 
-  /** One group's failure does not hold up the others. */
-  async #failOver(client: OrionClient, failover: Failover): Promise<void> {
+  /** Returns whether it has succeeded. One group's failure does not hold up the others. */
+  async #failOver(client: OrionClient, failover: Failover): Promise<boolean> {
     const { volume, target } = failover;
     try {
       await failOver(client, failover);
-      this.print(`${subjectOf(volume)} ${outcomeText(target)}\n`);
+      this.detail(`${subjectOf(volume)} ${outcomeText(target)}`);
+      return true;
     } catch (error) {
       if (!isOrionError(error)) throw error;
       this.exitCode = exitFailed;
       this.say(`${subjectOf(volume)} did not fail over, so repeat this command: ${messageOf(error)}`);
+      return false;
     }
   }
 }

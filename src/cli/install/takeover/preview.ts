@@ -15,6 +15,7 @@ import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
 import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
+import { namesText } from '../../../views/explain/loss.ts';
 
 export interface Situation {
   readonly state: Pick<LastState, 'nodes' | 'members' | 'replicas' | 'volumes'>;
@@ -26,7 +27,10 @@ export interface Situation {
 }
 
 export interface Preview {
+  /** The fate of each volume, by app. */
   readonly lines: readonly string[];
+  /** The same, with one line for all apps that continue from the copies of this machine, and one for those that lose no data. */
+  readonly summary: readonly string[];
   /** By volume: the user was told that it continues with the data of this moment, or with any if that is empty. */
   readonly promised: ReadonlyMap<string, string>;
 }
@@ -34,6 +38,16 @@ export interface Preview {
 interface Fate {
   readonly text: string;
   readonly promise?: string;
+  /** The age in seconds of the copy on this machine from which it continues. */
+  readonly age?: number;
+}
+
+/** An app, or a volume that none mounts. */
+interface Section {
+  readonly name: string;
+  readonly lines: readonly string[];
+  /** Those of its copies. Undefined unless they are all that it needs to continue. */
+  readonly ages: readonly number[] | undefined;
 }
 
 export function previewOf(situation: Situation): Preview {
@@ -47,20 +61,52 @@ export function previewOf(situation: Situation): Preview {
   const mounted = new Set(apps.flatMap(volumesOfApp));
   const linesOf = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => (fates.has(name) ? `volume/${name} ${fates.get(name)?.text}` : []));
-  const sectionOf = (app: AppMembers): readonly string[] => {
+  const agesOf = (names: readonly string[]): Section['ages'] => {
+    const ages = names.flatMap((name) => fates.get(name) ?? []).map(({ age }) => age);
+    return ages.every((age) => age !== undefined) ? ages : undefined;
+  };
+  const sectionOf = (app: AppMembers): Section | readonly [] => {
     const [bound, own] = [directoryLines(app.services, situation.lost), linesOf(volumesOfApp(app))];
     const order = bound.length > 0 && own.length > 0 ? ['after that, repeat this command:'] : [];
     const data = [...bound, ...order, ...own];
     if (data.length === 0 && wasOnLostNode(app, situation))
       data.push('starts again on a surviving node, and loses no data');
-    return data.length === 0 ? [] : [`app/${app.name}`, ...data.map((line) => `  ${line}`)];
+    if (data.length === 0) return [];
+    const lines = [`app/${app.name}`, ...data.map((line) => `  ${line}`)];
+    return { name: app.name, lines, ages: bound.length > 0 ? undefined : agesOf(volumesOfApp(app)) };
   };
+  const sections = [
+    ...apps.flatMap(sectionOf),
+    ...[...fates.keys()]
+      .filter((name) => !mounted.has(name))
+      .map((name) => ({ name: `volume/${name}`, lines: linesOf([name]), ages: agesOf([name]) })),
+  ];
   return {
-    lines: [...apps.flatMap(sectionOf), ...linesOf([...fates.keys()].filter((name) => !mounted.has(name)))],
+    lines: sections.flatMap(({ lines }) => lines),
+    summary: summaryOf(sections),
     promised: new Map(
       [...fates].flatMap(([name, { promise }]) => (promise === undefined ? [] : [[name, promise]])),
     ),
   };
+}
+
+function summaryOf(sections: readonly Section[]): readonly string[] {
+  const unharmed = sections.filter(({ ages }) => ages?.length === 0).map(({ name }) => name);
+  const copied = sections
+    .flatMap(({ name, ages = [] }) => ages.map((age) => ({ name, age })))
+    .sort((a, b) => b.age - a.age);
+  const [oldest] = copied;
+  const names = copied.map(({ name }) => name);
+  const whose = new Set(names).size > 1 ? ` (the oldest is that of ${oldest?.name})` : '';
+  return [
+    ...(unharmed.length === 0 ? [] : [`${namesText(unharmed)} will start again, and lose no data.`]),
+    ...(oldest === undefined
+      ? []
+      : [
+          `${namesText(names)} will continue from data that is at most ${secondsText(oldest.age)} old${whose}. Later writes are lost.`,
+        ]),
+    ...sections.flatMap(({ lines, ages }) => (ages === undefined ? lines : [])),
+  ];
 }
 
 function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situation): Fate {
@@ -79,6 +125,7 @@ function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situat
     return {
       text: `continues from a copy that is at most ${ageOf(time)} old; later writes are lost`,
       promise: time,
+      age: secondsSince(time, nowMs),
     };
   const holder = holders.find((name) => isCopied && name !== self && isUp(name));
   if (holder !== undefined)

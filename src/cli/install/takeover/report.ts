@@ -1,14 +1,17 @@
 // What a takeover says before and after the changes, besides the fate of each volume.
 
 import type { OrionClient } from '../../../client/client.ts';
+import { groupBy } from '../../../lib/group-by.ts';
 import type { Node } from '../../../model/objects.ts';
 import { isWitness } from '../../../model/scheduling/witness.ts';
-import { returnHint } from '../../../model/taken-over.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
+import { listed } from '../../../views/apps/survival.ts';
 import { failedOverText } from '../../../views/explain/volume-text.ts';
+import { plural } from '../../../views/model/wording.ts';
 import { timeText } from '../../../views/time.ts';
+import { type Failover, groupNamesOf } from './fail-over.ts';
 import { directoryLines } from './preview.ts';
 import type { Survey } from './survey.ts';
 
@@ -21,9 +24,8 @@ export function warnings(
 ): readonly string[] {
   const names = lost.length === 0 ? 'The other voters' : lost.join(', ');
   const lines = [
-    `${names}: no response. A machine that is only cut off keeps running its apps, and KEEPS WRITING.`,
-    'Those writes are set aside when it returns, and are never merged. Make sure that it is off.',
-    `The last change of the cluster that ${found.id} knows is of ${timeText(timeMs)}. Later ones are lost.`,
+    `Changes of the cluster after ${timeText(timeMs)} are lost.`,
+    `${names}: no response. Make sure that it is off: a machine that is only cut off KEEPS WRITING, and those writes are never merged.`,
     gaveWayTo !== undefined &&
       `${found.id} has given way to ${gaveWayTo.peer}, and has not rejoined. Volumes that have changed their node since then STAY DOWN until you choose their data: see \`orion volume history NAME\`.`,
     (found.impaired || found.differs) &&
@@ -43,11 +45,15 @@ export function outcomeText(target: FailoverTarget): string {
   return `${failedOverText(target)}${isLossless ? '' : `, with its data of ${timeText(copy.time)}`}`;
 }
 
+/** One line for the volumes that have failed over to each node. */
+export const failoverSummary = (done: readonly Failover[]): readonly string[] =>
+  [...groupBy(done, ({ target }) => target.node)].map(
+    ([node, all]) =>
+      `${plural(all.flatMap(({ volume }) => groupNamesOf(volume)).length, 'volume')} failed over to ${node}.`,
+  );
+
 /** The apps that stay down, and how the cluster gets its machines back. */
-export async function aftermath(
-  client: OrionClient,
-  lost: readonly Node[],
-): Promise<readonly (readonly string[])[]> {
+export async function aftermath(client: OrionClient, lost: readonly Node[]): Promise<readonly string[]> {
   const names = lost.map(({ metadata }) => metadata.name);
   const [{ items: services }, apps] = await Promise.all([client.listAll('services'), client.apps()]);
   const misfits = apps.flatMap(({ metadata, status }) =>
@@ -59,9 +65,6 @@ export async function aftermath(
           `app/${metadata.name} STAYS DOWN: ${[message, hint].filter(Boolean).join('; ')}`,
       ),
   );
-  const steps = [
-    '`orion get services` shows the apps as they start.',
-    ...names.map((name) => `${name} is lost: ${returnHint(name)}.`),
-  ];
-  return [[...directoryLines(services, names), ...new Set(misfits)], steps];
+  const step = `To bring back or replace ${listed(names, 'and')}, run the line of \`orion cluster invite\` there.`;
+  return [...directoryLines(services, names), ...new Set(misfits), ...(names.length > 0 ? [step] : [])];
 }

@@ -37,12 +37,14 @@ function itemOf({ subject, item }: Step, steps: readonly Step[], hasRouter: bool
   const stays = (one: Step): boolean => one.item.action === 'leave' && !isInCluster(one.subject);
   const dependence = dependenceOnProxy(programs);
   const weaker = (dependence === undefined ? [] : fronts).filter((one) => one.item.survives !== 'yes');
-  const ties = weaker.map((one) => {
-    const fate = stays(one)
-      ? 'stays on this machine'
-      : fates[one.item.action === 'adopt' ? one.item.survives : 'unknown'];
-    return `it is ${dependence === 'whole' ? 'reached only through' : 'served by'} ${one.item.project}, which ${fate}`;
-  });
+  const ties = weaker
+    .toSorted((a, b) => Number(b.item.survives === 'no') - Number(a.item.survives === 'no'))
+    .map((one) => {
+      const fate = stays(one)
+        ? 'stays on this machine'
+        : fates[one.item.action === 'adopt' ? one.item.survives : 'unknown'];
+      return `it is ${dependence === 'whole' ? 'reached only through' : 'served by'} ${one.item.project}, which ${fate}`;
+    });
   const verdicts = new Set([item, ...weaker.map((one) => one.item)].map(({ survives }) => survives));
   const left = steps.filter(
     (one) =>
@@ -54,12 +56,13 @@ function itemOf({ subject, item }: Step, steps: readonly Step[], hasRouter: bool
     left.map((one) => one.item.project),
     'and',
   );
+  const survives = verdicts.has('no') ? 'no' : verdicts.has('manual') ? 'manual' : 'yes';
+  const isDecisive = weaker.some((one) => one.item.survives === survives);
   return {
     ...item,
-    survives: verdicts.has('no') ? 'no' : verdicts.has('manual') ? 'manual' : 'yes',
+    survives,
     reasons: [
-      ...ties,
-      ...item.reasons,
+      ...(isDecisive ? [...ties, ...item.reasons] : [...item.reasons, ...ties]),
       ...(unreached === '' ? [] : [`from another node, it does not reach the containers of ${unreached}`]),
       ...notes,
     ],

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { type ComposeDraft, convertCompose } from '../../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../../importing/compose/load/project.ts';
 import { validName } from '../../../../importing/compose/translate/names.ts';
-import { changesIn } from '../../../../importing/containers/changes.ts';
+import { changesIn, lossesIn } from '../../../../importing/containers/changes.ts';
 import {
   composeFileOf,
   doubtfulImagesOf,
@@ -113,6 +113,8 @@ export interface HostProject extends ProjectFile {
   readonly doubtfulImages: ReturnType<typeof doubtfulImagesOf>;
   /** What its app will lack, as far as no file shows it. */
   readonly changes: readonly string[];
+  /** The data that its app does not get. */
+  readonly losses?: readonly string[];
 }
 
 /** The ids that these names of images have in the agent's engine. Undefined if that cannot be asked. */
@@ -212,6 +214,7 @@ async function projectOf(
       ...changes,
       ...changesIn(group),
     ],
+    losses: lossesIn(group),
   };
 }
 
