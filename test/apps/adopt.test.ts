@@ -176,10 +176,40 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const transcript = async (...args: readonly string[]): Promise<string> => {
         const line = ['-C', lab.directory, 'sh', '-c', 'env "$@" 2>&1', 'sh', ...orionWords(...args)];
         const { stdout } = await lab.node.box.run('env', line);
-        return `$ orion ${args.join(' ')}\n${stdout.replaceAll(lab.node.box.address, 'HOST').replaceAll(lab.directory, '~')}`;
+        const output = stdout
+          .replace(/^note: this machine no longer has .*\n/m, '') // Other tests remove projects.
+          .replaceAll(/\b[\d.]+(?:B|Ki) +/g, 'SIZE ')
+          .replaceAll(lab.node.box.address, 'HOST');
+        return `$ orion ${args.join(' ')}\n${output}`;
       };
-      expect(await transcript('adopt', '--yes', 'six')).toMatchInlineSnapshot();
-      expect(await transcript('eject', 'app/notes', 'ejected-notes')).toMatchInlineSnapshot();
+      expect(await transcript('adopt', '--yes', 'six')).toMatchInlineSnapshot(`
+        "$ orion adopt --yes six
+        PROJECT  ACTION  SURVIVES  SPACE  DOWNTIME  REASON
+        blog     adopt   yes       SIZE ~15s      -
+        cache    adopt   yes       SIZE ~15s      -
+        notes    adopt   yes       SIZE ~15s      -
+        photos   adopt   yes       SIZE ~15s      -
+        radio    adopt   no        SIZE ~15s      its port 8155 is only on loopback, so its clients come through a program of this machine
+        wiki     adopt   yes       SIZE ~15s      -
+
+        Adopts 6 of 6, and needs SIZE here and as much on other machines.
+        5 of 6 would survive the loss of this machine.
+        Your backups of this machine will miss named volumes, and apps that move away.
+        adopted: blog    http://HOST:8151
+        adopted: cache   tcp://HOST:8152
+        adopted: notes   http://HOST:8153
+        adopted: photos  http://HOST:8154
+        adopted: radio   http://127.0.0.1:8155
+        adopted: wiki    http://HOST:8156
+        5 of 6 would survive the loss of this machine.
+        blog has no backup: \`orion target add NAME REPOSITORY\` backs up all apps.
+        "
+      `);
+      expect(await transcript('eject', 'app/notes', 'ejected-notes')).toMatchInlineSnapshot(`
+        "$ orion eject app/notes ejected-notes
+        app/notes is stopped, and its volumes stay. Continue it: docker compose --project-directory ejected-notes up -d
+        "
+      `);
     });
 
     test('the plan has what only the start or the cluster would refuse', async () => {

@@ -23,9 +23,9 @@ const homelab: Readonly<Record<string, object>> = {
     ]),
   ),
   backup: { image: 'restic/restic', volumes: ['..:/source:ro'] },
-  broken: { networks: ['absent'] },
   jellyfin: { devices: ['/dev/dri'], volumes: ['../../media:/media:ro'] },
   ollama: { gpus: 'all' },
+  pihole: {},
   sonarr: { volumes: ['../../media:/media'] },
   watchtower: { image: 'containrrr/watchtower', volumes: ['/var/run/docker.sock:/var/run/docker.sock'] },
   whisper: { gpus: 'all' },
@@ -41,6 +41,7 @@ const oneMachine = {
   },
   'GET /api/nodes': { body: { items: [only], resourceVersion: '7' } },
   'GET /api/nodes/pi-1': { body: only },
+  'POST /api/nodes/pi-1/survey': { body: { findings: [], isMeasuring: false, spareBytes: 2 ** 30 } },
   'POST /api/deploy?dryRun=true': { body: {} },
 };
 
@@ -51,6 +52,7 @@ async function planOf(
   ...options: string[]
 ): Promise<string> {
   const root = realpathSync(await tempDirectory());
+  mkdirSync(join(root, 'media'));
   for (const name of names) {
     mkdirSync(join(root, 'stacks', name), { recursive: true });
     const web = { image: `${name}:1`, restart: 'unless-stopped', ...homelab[name] };
@@ -73,8 +75,49 @@ async function planOf(
 }
 
 test('the plan of 30 apps fits on a screen of 50 lines', async () => {
-  const text = await planOf(Object.keys(homelab), noLogin);
-  expect(text).toMatchInlineSnapshot();
+  const text = await planOf(Object.keys(homelab), noLogin, '--skip=pihole');
+  expect(text).toMatchInlineSnapshot(`
+    "$ orion adopt --dry-run --skip=pihole ~/stacks
+    note: you are not logged in, so the plan assumes three machines like this one. On a node, it makes more checks
+    PROJECT      ACTION  SURVIVES  SPACE  DOWNTIME  REASON
+    actual       adopt   yes       0B     ~15s      -
+    audiobooks   adopt   yes       0B     ~15s      -
+    backup       leave   -         -      -
+      it mounts the data of other projects, and would tie them together
+    bookstack    adopt   yes       0B     ~15s      -
+    calibre      adopt   yes       0B     ~15s      -
+    freshrss     adopt   yes       0B     ~15s      -
+    gitea        adopt   yes       0B     ~15s      -
+    grafana      adopt   yes       0B     ~15s      -
+    homepage     adopt   yes       0B     ~15s      -
+    immich       adopt   yes       0B     ~15s      -
+    jellyfin     adopt   yes       0B     ~15s      -
+    kuma         adopt   yes       0B     ~15s      -
+    linkding     adopt   yes       0B     ~15s      -
+    mealie       adopt   yes       0B     ~15s      -
+    memos        adopt   yes       0B     ~15s      -
+    miniflux     adopt   yes       0B     ~15s      -
+    navidrome    adopt   yes       0B     ~15s      -
+    nextcloud    adopt   yes       0B     ~15s      -
+    ntfy         adopt   yes       0B     ~15s      -
+    ollama       adopt   no        0B     ~15s      it needs a GPU
+    paperless    adopt   yes       0B     ~15s      -
+    pihole       leave   -         -      -         --skip names it
+    searx        adopt   yes       0B     ~15s      -
+    sonarr       adopt   yes       0B     ~15s      -
+    vaultwarden  adopt   yes       0B     ~15s      -
+    vikunja      adopt   yes       0B     ~15s      -
+    wallabag     adopt   yes       0B     ~15s      -
+    watchtower   leave   -         -      -
+      it still looks after backup, pihole under Compose
+    whisper      adopt   no        0B     ~15s      same as ollama
+    zigbee       adopt   no        0B     ~15s      it needs the device /dev/ttyUSB0
+
+    Adopts 27 of 30, and needs 0B here and as much on other machines.
+    24 of 27 would survive the loss of this machine.
+    Your backups of this machine will miss named volumes, and apps that move away.
+    note: Watchtower stays, for the containers that stay: orion updates actual, audiobooks, bookstack and 24 more daily, after a trial, and only reports an update if it cannot try it or keep the data. To decline that: --skip watchtower"
+  `);
   const rows = text
     .trimEnd()
     .split('\n')
@@ -83,13 +126,40 @@ test('the plan of 30 apps fits on a screen of 50 lines', async () => {
 });
 
 test('--verbose adds what changes in each project', async () => {
-  expect(await planOf(['jellyfin', 'sonarr'], noLogin, '--verbose')).toMatchInlineSnapshot();
+  expect(await planOf(['jellyfin', 'sonarr'], noLogin, '--verbose')).toMatchInlineSnapshot(`
+    "$ orion adopt --dry-run --verbose ~/stacks
+    note: you are not logged in, so the plan assumes three machines like this one. On a node, it makes more checks
+    PROJECT   ACTION  SURVIVES  SPACE  DOWNTIME
+    jellyfin  adopt   yes       0B     ~15s
+    sonarr    adopt   yes       0B     ~15s
+
+    jellyfin: it moves together with sonarr
+    jellyfin: jellyfin-web: It prefers a node that has /dev/dri, and runs without it
+    on any other
+    sonarr: it moves together with jellyfin
+
+    Adopts 2 of 2, and needs 0B here and as much on other machines.
+    2 of 2 would survive the loss of this machine.
+    Your backups of this machine will miss named volumes, and apps that move away.
+    note: each container gets a new MAC address, a new host name unless it sets one, orion's labels and variables, and a shareable IPC namespace. In a secure cluster, one without added capabilities loses MKNOD
+    note: without a quorum, such as while two of three machines are off, apps with data and automatic failover stop so as never to run twice. \`failover: { fence: false }\` in x-orion keeps an app running"
+  `);
 });
 
 test('a cluster of one machine counts the same survivors as a plan without a cluster', async () => {
-  const names = ['homepage', 'zigbee'];
+  const names = ['pihole', 'zigbee'];
   expect(await planOf(names, noLogin)).toContain('1 of 2 would survive the loss of this machine.');
-  expect(await planOf(names, oneMachine)).toMatchInlineSnapshot();
+  expect(await planOf(names, oneMachine)).toMatchInlineSnapshot(`
+    "$ orion adopt --dry-run ~/stacks
+    PROJECT  ACTION  SURVIVES  SPACE  DOWNTIME  REASON
+    pihole   adopt   not yet   0B     ~15s      -
+    zigbee   adopt   no        0B     ~15s      it needs the device /dev/ttyUSB0
+
+    Adopts 2 of 2, and needs 0B here and as much on other machines.
+    1 of 2 would survive the loss of this machine, once there are three machines, or
+    two and a witness.
+    Your backups of this machine will miss named volumes, and apps that move away."
+  `);
 });
 
 const app = (name: string, ...obstacles: Obstacle[]): AppView => ({

@@ -145,7 +145,17 @@ journey(
       );
       expect(
         output.replace(/(?<=at most ).*(?= old)/, 'AGE').replace(/(?<=cluster after ).*(?= are)/, 'TIME'),
-      ).toMatchInlineSnapshot();
+      ).toMatchInlineSnapshot(`
+        "notes will continue from data that is at most AGE old. Later writes are lost.
+
+        Changes of the cluster after TIME are lost.
+        pi-1: no response. Make sure that it is off: a machine that is only cut off KEEPS WRITING, and those writes are never merged.
+
+        pi-2 is now the only voter.
+        1 volume failed over to pi-2.
+        To bring back or replace pi-1, run the line of \`orion cluster invite\` there.
+        "
+      `);
       expect(await write(second, 'notes', 'b')).toBe('ab');
 
       // Two moves take the epoch of the old side beyond that of the new one.

@@ -186,7 +186,13 @@ test('the summary of 30 apps names only the oldest copy, and the app that stays 
       name === 'only' ? undefined : ago(name === 'app20' ? 7_200 : 40),
     nowMs,
   });
-  expect(summary.join('\n')).toMatchInlineSnapshot();
+  expect(summary.join('\n')).toMatchInlineSnapshot(`
+    "web will start again, and lose no data.
+    app20, app10, app11 and 25 more will continue from data that is at most 2 h old (the oldest is that of app20). Later writes are lost.
+    app/wiki
+      volume/only STAYS DOWN: it has no copy and no backup, so only pi-1 has its data
+      volume/pages continues from a copy that is at most 40 s old; later writes are lost"
+  `);
 });
 
 const copy = { epoch: 1, number: 7, time: ago(40) };

@@ -66,7 +66,9 @@ function summaryOf(items: readonly Item[]): readonly string[] {
 /** `isVerbose`: with every reason and change of each project. */
 export const planViews = (isVerbose: boolean): Views<{ readonly items: readonly Item[] }> => ({
   table({ items }, style) {
-    const details = items.flatMap(({ project, reasons }) => reasons.map((one) => `${project}: ${one}`));
+    const details = items.flatMap((item) =>
+      item.reasons.filter((one) => one !== causeOf(item)).map((one) => `${item.project}: ${one}`),
+    );
     const paragraphs = [isVerbose || style.isWide ? details.map(printable) : [], summaryOf(items)]
       .filter((lines) => lines.length > 0)
       .map((lines) => `${lines.flatMap((line) => wrapped(line, style.cells)).join('\n')}\n`);
