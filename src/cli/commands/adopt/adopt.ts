@@ -38,7 +38,7 @@ import { commonChanges, notesOf, notesOfDraft } from './changes.ts';
 import { dataOf } from './data.ts';
 import { boundSetsOf, joins } from './groups.ts';
 import { readProjects } from './host/projects.ts';
-import { saveFile, writtenFileOf } from './host/written-file.ts';
+import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
 import { imagesOn, readMachine } from './machine.ts';
 import { fenceNoteOf, readSurroundings } from './needs.ts';
@@ -187,11 +187,14 @@ export class AdoptCommand extends ImportingCommand {
       this.#retirement.around(retired, names, () => this.#convertAll(steps, setting, arrangement, signal)),
     );
     const apps = steps.map(({ subject }) => subject).filter(({ name }) => results.get(name) === 'adopted');
-    const written = apps.filter(({ project }) => project.source === 'containers').map(({ name }) => name);
-    if (written.length > 0)
-      this.say(
-        `note: to change ${namesText(written)} from now on, edit and start ${writtenFileOf(written.length > 1 ? 'NAME' : written.join(), this.context.env)}`,
-      );
+    this.#sayNew(
+      apps
+        .filter(({ project }) => project.source === 'containers')
+        .map(({ name, project }) => ({
+          subject: name,
+          text: `To change it, edit and start ${project.paths[0]}.`,
+        })),
+    );
     if (this.exitCode !== exitInterrupted && ![...results.values()].includes('unfinished')) {
       const changed = await this.#convertShared(sharedData(), steps);
       await this.#conclude([...new Set([...apps.map(({ name }) => name), ...changed])], items, setting);
