@@ -6,6 +6,8 @@
 import { z } from 'zod';
 import type { Manifest } from '../model/command.ts';
 import type { StoredValue } from '../model/commit-plan.ts';
+import { appendixText } from './compose/exported.ts';
+import { secretsNamedIn } from './compose/translate/coolify.ts';
 import { validName } from './compose/translate/names.ts';
 import { fingerprintOf } from './eject/service.ts';
 import { extractPasswords, formOfSetting } from './form/kept-form.ts';
@@ -130,6 +132,7 @@ function withoutPasswords(
   );
   /** No secret has a password that no service gets, so its reference leads nowhere. */
   const hide = (password: string, name: string): string => {
+    if (secretsNamedIn(password).length > 0) return password;
     const equal = secrets.filter(({ data }) => data === password);
     return referenceTo((equal.find((one) => one.name === name) ?? equal[0])?.name ?? name);
   };
@@ -158,17 +161,16 @@ function withoutPasswords(
   return leaks ? undefined : { ...project, files, parts: others, variables };
 }
 
-/** A YAML document for each file. The files that they refer to, and the variables, are comments. */
-export function projectText({ files, parts, variables }: KeptProject): string {
+/** A YAML document for each file, and a last one with the files that they refer to and the variables. */
+export function projectText({ name: project, files, parts, variables }: KeptProject): string {
   const documents = files.map(({ name, text }) => {
     const head = files.length > 1 ? `# ${name}\n` : '';
     return head + (text.endsWith('\n') ? text : `${text}\n`);
   });
-  const lines = variables.map(({ name, value }) => `# ${name}=${JSON.stringify(value)}\n`);
-  const others = parts.map(({ name, text }) => `\n# ${name}:\n${text.trimEnd().replaceAll(/^/gm, '#   ')}\n`);
-  return (
-    documents.join('---\n') +
-    others.join('') +
-    (lines.length > 0 ? `\n# Its variables:\n${lines.join('')}` : '')
-  );
+  const appendix = appendixText({
+    name: project,
+    variables: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
+    files: Object.fromEntries(parts.map(({ name, text }) => [name, text])),
+  });
+  return documents.join('---\n') + appendix;
 }

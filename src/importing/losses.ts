@@ -121,7 +121,9 @@ function lostVariables(versions: Versions): readonly Loss[] {
     if (use !== undefined) return lossOf(text, use, reference);
     if (value === undefined && missingFile !== undefined)
       return { text: `${text}, and ${missingFile.key} is missing`, variables: [] };
-    return versions.isTakeover ? lossOf(text, undefined) : [];
+    // The password of a command is in a variable whose name the import chooses.
+    const isRenamed = name.startsWith('SECRET_') && [...after.values()].includes(old);
+    return versions.isTakeover && !isRenamed ? lossOf(text, undefined) : [];
   });
 }
 

@@ -1,4 +1,4 @@
-// `orion cluster init --restore --foreground` with a backup of the first release, and then with one of this build.
+// `orion cluster init --foreground`: a new cluster, and `--restore` with a backup of the first release, and then with one of this build.
 
 import { randomInt } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -72,4 +72,24 @@ test('an insecure backup becomes a secure cluster, whose own backup needs the ke
   await machine.stop();
   startWorker(invitationIn(await restore(backup, '--key', keyFile)));
   await until('the worker follows the restored cluster', () => clusterOf(worker.dataDir) === restored);
+});
+
+test('a new cluster prints its recovery key and one next step', async () => {
+  const host = `127.85.${randomInt(256)}.${randomInt(1, 255)}`;
+  const machine = new Machine({ root, id: 'pi-1', address: `${host}:16060` });
+  onTestFinished(() => stopServices(machine.directory).then(() => machine.stop()));
+  const output = await machine.start(currentBuild, ['init']);
+  const stable = output
+    .replace(host, 'ADDRESS')
+    .replace(/\w{7}(-\w{7}){7}/, 'KEY')
+    .replace(invitationIn(output), 'TOKEN');
+  expect(stable).toMatchInlineSnapshot(`
+    "starting cluster home on this machine, pi-1 (ADDRESS)
+    Cluster home runs. Its recovery key restores it from a backup if all machines are lost. Keep it on paper:
+      KEY
+    To add a machine, run this on it within 15 minutes:
+      orion cluster join TOKEN
+    Ctrl-C stops the peer and the agent on this machine; services continue. The same command starts them again.
+    "
+  `);
 });

@@ -1,9 +1,11 @@
 // What `orion start` stores in a cluster for a Compose file. Its nodes have no engine: test/apps runs the containers.
 
 import { rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { folderWith } from '../importing/folder.ts';
 import { Cluster } from './cluster.ts';
@@ -191,4 +193,78 @@ test('start tells projects of one name apart, prunes on request, and keeps start
   const site = folderWith({ Procfile: 'web: sleep 600', 'index.html': '' }, 'site');
   await start(site, '--replicas', '1');
   expect(servicesIn(await start(site))).toBe('service/site unchanged\n');
+});
+
+const lostProject = {
+  'compose.yaml': `include: [parts/db.yaml]
+services:
+  web:
+    image: localhost/web:\${TAG}
+    env_file: web.env
+    environment: { API_TOKEN: first-token, SESSION_KEY: "\${HEAD}-\${TAIL}", MODE: }
+    volumes: ["./site.conf:/etc/site.conf:ro", "./data:/data"]
+    secrets: [key]
+  worker: { build: worker }
+  cache: { image: localhost/cache:1, command: "serve --requirepass \${CACHE_PASSWORD}" }
+secrets:
+  key: { file: key.txt }
+`,
+  'parts/db.yaml':
+    'services:\n  db:\n    image: localhost/db:1\n    environment:\n      PASSWORD: ${PASSWORD}\n',
+  '.env': 'TAG=1.10\nPASSWORD=correct-horse\nCACHE_PASSWORD=staple\nHEAD=xyzzy\nTAIL=plugh\nMODE=dark\n',
+  'web.env': 'COLOUR=blue\nMAIL_PASSWORD=hunter2\n',
+  'site.conf': 'listen 80\n',
+  'key.txt': 'open sesame\n',
+  'worker/Dockerfile': 'FROM localhost/web:1\n',
+};
+
+test('after the loss of its directory, an exported file takes the app over as it runs', async () => {
+  const { cluster, signer } = await startLocked({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
+  await cluster.atHighestLevel();
+  const token = await tokenFor(cluster, 'ann');
+  const client = new OrionClient({ peers: cluster.peerUrls(), ca: signer.certificate, token });
+  const access = {
+    ORION_TOKEN: token,
+    ORION_CA: signer.certificate,
+    ORION_PEERS: cluster.peerUrls().join(','),
+  };
+  const onNewMachine = (...args: string[]): Promise<Outcome> =>
+    orion(args, { ...access, HOME: folderWith({}, 'home') });
+  const start = (directory: string): Promise<Outcome> =>
+    onNewMachine('start', join(directory, 'compose.yaml'), '--no-wait');
+  const specs = (): Promise<readonly ServiceSpec[]> =>
+    Promise.all(
+      ['web', 'db', 'worker'].map(async (name) => (await client.get('services', `shop-${name}`)).spec),
+    );
+  const exported = async (): Promise<string> =>
+    (await onNewMachine('export', 'app/shop', '--compose')).stdout;
+
+  const lost = folderWith(lostProject);
+  expect(await start(lost)).toMatchObject({ exitCode: 0 });
+  const before = await specs();
+  rmSync(lost, { recursive: true });
+
+  const stranger = folderWith({ 'compose.yaml': 'services: { web: { image: a } }' });
+  expect((await start(stranger)).stderr).toContain(
+    `started from ${lost} on ${hostname()}, not from ${stranger}:`,
+  );
+
+  const text = await exported();
+  expect(text).not.toMatch(/correct-horse|staple|xyzzy|first-token/);
+  const rescue = folderWith({ 'compose.yaml': text }, 'rescue');
+  const taken = await start(rescue);
+  expect(taken.stderr).toContain(`shop belongs to ${rescue} from now on`);
+  expect([taken.exitCode, await specs()]).toEqual([0, before]);
+  expect(JSON.stringify((await client.get('services', 'shop-cache')).spec.secrets)).toContain(
+    'shop-cache-secret-cache-password',
+  );
+  expect(await exported()).toBe(text);
+
+  writeFileSync(join(rescue, '.env'), 'TAG=2\n');
+  expect(await start(rescue)).toMatchObject({ exitCode: 0 });
+  expect((await specs())[0]).toEqual({ ...before[0], image: 'localhost/web:2' });
+
+  writeFileSync(join(rescue, 'compose.yaml'), `${text}volumes: { more: {} }\n`);
+  expect((await start(rescue)).stderr).toContain('x-exported must come last');
 });

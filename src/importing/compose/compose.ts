@@ -6,6 +6,7 @@
 // C3. The manifest is valid, or an urgent comment says what to edit.
 
 import { basename, dirname } from '../../lib/posix-path.ts';
+import { appNameOf } from '../../model/apps.ts';
 import type { StoredValue, UnsetUse } from '../../model/commit-plan.ts';
 import {
   adoptedLabel,
@@ -18,6 +19,7 @@ import { noBackupLabel } from '../../model/volumes/unsaved-data.ts';
 import type { Described } from '../caretakers/described.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
+import { type Exported, exportedAt } from './exported.ts';
 import { costOfText } from './load/budget.ts';
 import type { Disk } from './load/disk.ts';
 import { overrideFileIn } from './load/file-names.ts';
@@ -44,6 +46,7 @@ import { setEnvironment } from './translate/passwords.ts';
 import { checkPortConflicts } from './translate/port-conflicts.ts';
 import { setPorts } from './translate/ports.ts';
 import { setProgram } from './translate/program.ts';
+import { RunningApp } from './translate/running-app.ts';
 import { applyExtension } from './translate/service-extension.ts';
 import { setNetworks } from './translate/shared-networks.ts';
 import { type DataReport, Storage } from './translate/storage.ts';
@@ -62,6 +65,7 @@ export interface ComposeDraft extends ManifestDraft {
   readonly variables: Project['variables'];
   /** It is a template of Coolify, which Compose cannot run. */
   readonly isTemplate: boolean;
+  readonly exported?: Exported | undefined;
   readonly unset: readonly UnsetUse[];
 }
 
@@ -72,7 +76,8 @@ export function convertCompose(
   options: LoadOptions,
   cluster?: Cluster,
 ): ComposeDraft {
-  const { project, unset } = load(disk, paths, options);
+  const { project, unset, exported } = load(disk, paths, options);
+  const running = runningAppOf(validName(project.name), exported, cluster);
   const findings = new Findings((text) => project.model.spend(costOfText(text)));
   reportFiles(project, findings);
   const volumes = project.model.get('volumes')?.entries() ?? [];
@@ -84,8 +89,12 @@ export function convertCompose(
   const storage = new Storage({ project, cluster, volumeNames });
   const mayJoin = (container: string): boolean =>
     options.isPlan === true || serviceWithContainer(container, { project, cluster }) !== undefined;
-  const source = { project, unset, adapts, storage };
-  const { members, replaced } = withoutCaretakers(membersOf(project, findings, mayJoin), source, findings);
+  const source = { project, unset, adapts, storage, running };
+  const { members, replaced } = withoutCaretakers(
+    membersOf(project, findings, mayJoin, running),
+    source,
+    findings,
+  );
   const app: App = {
     name: validName(project.name),
     project,
@@ -100,6 +109,7 @@ export function convertCompose(
     members,
     volumeNames,
     storage,
+    running,
     valueNames: new Names(project.name),
     stored: new Map(),
     randomSecrets: new Map(),
@@ -129,6 +139,7 @@ export function convertCompose(
     parts: project.parts,
     variables: project.variables,
     isTemplate: project.template !== undefined,
+    exported,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }
@@ -147,11 +158,30 @@ export function describeCompose(
 function load(
   disk: Disk,
   paths: readonly string[],
-  options: LoadOptions,
-): { readonly project: Project; readonly unset: UnsetVariables } {
+  given: LoadOptions,
+): { readonly project: Project; readonly unset: UnsetVariables; readonly exported: Exported | undefined } {
+  const exported = exportedAt(disk, given.files ?? paths);
+  const options =
+    exported === undefined
+      ? given
+      : {
+          ...given,
+          name: given.name ?? exported.name,
+          defaults: exported.variables,
+          secrets: exported.secrets,
+        };
   const unset = new UnsetVariables(options);
   const env = { ...options.env, ...unset.placeholders, ...unset.given };
-  return { project: loadProject(disk, paths, { ...options, env }, unset.textFor), unset };
+  const project = loadProject(exported?.disk ?? disk, paths, { ...options, env }, unset.textFor);
+  return { project, unset, exported };
+}
+
+function runningAppOf(app: string, exported: Exported | undefined, cluster: Cluster | undefined): RunningApp {
+  const own = exported && cluster?.services?.filter((one) => appNameOf(one) === app);
+  return new RunningApp(
+    new Map(own?.map(({ metadata, spec }) => [metadata.name, spec])),
+    exported?.secretsOfVariables,
+  );
 }
 
 const dataReportOf = (

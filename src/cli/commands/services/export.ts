@@ -47,7 +47,7 @@ export class ExportCommand extends ClientCommand {
 
   names = Option.Rest({ name: 'NAME', required: 1 });
   compose = Option.Boolean('--compose', false, {
-    description: 'Print the Compose file of an app instead; secrets appear as references',
+    description: 'Print the Compose file of an app instead; `orion start` takes the app over with it',
   });
 
   protected override async run(): Promise<void> {

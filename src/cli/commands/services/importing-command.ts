@@ -15,7 +15,7 @@ import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { isUnknown } from '../../../model/services/replica.ts';
 import { rolloutOf } from '../../../model/services/rollout.ts';
-import { labelAsImported } from '../../../project/detect/origin.ts';
+import { isImportedFrom, labelAsImported } from '../../../project/detect/origin.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { needsOnlyMachines, survivalLine } from '../../../views/apps/survival-line.ts';
@@ -42,7 +42,7 @@ import { changedServices } from './trace-ids.ts';
 export interface ImportRequest {
   /** As the user gave them. */
   readonly paths: readonly string[];
-  /** The user has chosen the name, so it may be that of a project from another directory. */
+  /** The user or an exported file has chosen the name, so it may be that of a project from another directory. */
   readonly isNamed: boolean;
   readonly prune: boolean;
   readonly yes: boolean;
@@ -89,6 +89,8 @@ export abstract class ImportingCommand extends FollowCommand {
     const response = await this.#apply(client, draft, request, compose);
     recordFiles(draft, await programsIn(client), { env, say: (text) => this.say(text) });
     const members = programs.filter((one) => ownerOf(one) === draft.name);
+    if (members.some((one) => isListed(draft, one) && !isImportedFrom(one, draft.directory)))
+      this.say(printable(`${draft.name} belongs to ${draft.directory} from now on`));
     for (const one of members) {
       const { name } = one.metadata;
       if (isListed(draft, one)) {

@@ -5,6 +5,8 @@ import { basename, dirname, relative } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
+import type { Variables } from '../../../importing/compose/load/interpolation.ts';
+import { withSecretReferences } from '../../../importing/compose/translate/coolify.ts';
 import {
   type KeptProject,
   originOfSetting,
@@ -57,7 +59,11 @@ export async function keepProject(
   client: OrionClient,
   { draft, manifests, isSecure, dryRun }: Start,
 ): Promise<string | undefined> {
-  const { textOf } = localDisk();
+  const { exported } = draft;
+  const asWritten = (text: string): string => (exported === undefined ? text : withSecretReferences(text));
+  const textOf = (file: string): string => asWritten((exported?.disk ?? localDisk()).textOf(file));
+  const valuesOf = (variables: Variables): Variables =>
+    new Map(Array.from(variables, ([key, value]) => [key, asWritten(value)]));
   const origin = `${draft.directory} on ${hostname()}`;
   const hasBareSecrets = draft.files.some((file) => bareSecrets.test(textOf(file)));
   const setting = hasBareSecrets
@@ -69,12 +75,12 @@ export async function keepProject(
         files: draft.files.map((file) => ({
           name: basename(file),
           text: textOf(file),
-          variables: draft.variables,
+          variables: valuesOf(draft.variables),
         })),
         parts: Array.from(draft.parts, ([file, variables]) => ({
           name: relative(dirname(draft.files[0] ?? ''), file),
           text: textOf(file),
-          variables,
+          variables: valuesOf(variables),
         })),
         isTemplate: draft.isTemplate,
         titles: new Map(draft.data.composeServices.map(({ name, title }) => [name, title])),

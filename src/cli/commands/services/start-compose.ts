@@ -527,6 +527,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
     settings: new Set(settings.items.map(({ metadata }) => metadata.name)),
     volumes: new Set(volumes.map(({ metadata }) => metadata.name)),
     mountSources: new Set(services.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source)),
+    services,
     localNodes:
       name === undefined
         ? { kind: 'none' }

@@ -224,7 +224,8 @@ export class StartCommand extends ImportingCommand {
     }
     try {
       await compose.plan();
-      await this.startImported(client, compose.draft, this.#request, compose);
+      const isNamed = name !== undefined || draft.exported !== undefined;
+      await this.startImported(client, compose.draft, { ...this.#request, isNamed }, compose);
     } catch (error) {
       if (!(error instanceof Detached)) throw error;
       this.exitCode = exitInterrupted;

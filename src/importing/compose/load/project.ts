@@ -20,6 +20,8 @@ export interface LoadOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Stand in for a `.env` that is not there. A value can contain `${secrets.NAME}`. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** The values of the variables that neither the environment nor `.env` sets. */
+  readonly defaults?: Variables | undefined;
   /** The secrets that the file itself refers to, through the variables of `withSecretVariables`. */
   readonly secrets?: readonly string[];
   readonly profiles: readonly string[];
@@ -93,7 +95,8 @@ export function loadProject(
   const early = envReader.withDotenv(shell, dotenvIn(start));
   const files = options.files ?? (options.isExact === true ? paths : filesFor(disk, first, start, early));
   const directory = disk.absolute(dirname(files[0] ?? first));
-  const known = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
+  const own = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
+  const known = new Map([...(options.defaults ?? []), ...own]);
   const quoted = { ...disk, textOf: (file: string) => withListMergesQuoted(disk.textOf(file)) };
   const { template, wasTemplate } = dialectOf(source.textOf(files[0] ?? first), known, () =>
     files.flatMap((file) => documentsIn(quoted, file)),

@@ -6,6 +6,7 @@ import type { DataFacts } from '../../../model/data-facts.ts';
 import type { EngineAddresses } from '../../../model/network/default-address.ts';
 import { type Hosts, hostsIn } from '../../../model/network/hosts.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
 import { shortNameOf } from '../../image-ports.ts';
 import { costOfSearch } from '../load/budget.ts';
@@ -13,6 +14,7 @@ import type { Field } from '../load/field.ts';
 import type { Scope, UnsetVariable } from '../load/interpolation.ts';
 import type { LoadOptions, Project } from '../load/project.ts';
 import type { Names } from './names.ts';
+import type { RunningApp } from './running-app.ts';
 import type { Protection, Storage } from './storage.ts';
 
 /** What `orion start` knows about the cluster. `orion import` only prints, and knows none of it. */
@@ -34,6 +36,8 @@ export interface Cluster {
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */
   readonly localNodes: { readonly kind: 'all' | 'none' } | { readonly kind: 'some'; readonly name: string };
   readonly data?: DataFacts | undefined;
+  /** Only an exported file needs them. */
+  readonly services?: readonly Service[];
   /** Only `orion start` can turn paths into volumes. */
   readonly protection?: Protection;
 }
@@ -64,7 +68,7 @@ export interface Port {
 export interface Build {
   /** The key `build`, which may be that of another service. */
   readonly field: Field;
-  readonly source: string;
+  readonly source: string | NonNullable<ServiceSpec['source']>;
   /** The Dockerfile, within `source`. */
   readonly file: string;
   /** Names the files that are not sent. */
@@ -119,6 +123,7 @@ export interface App {
   readonly members: ReadonlyMap<string, Member>;
   readonly volumeNames: Names;
   readonly storage: Storage;
+  readonly running: RunningApp;
   /** Of secrets and settings. */
   readonly valueNames: Names;
   /** Comments on the whole app. */

@@ -7,8 +7,12 @@ import type { Project } from '../load/project.ts';
 import { type App, type Build, definitionOf, externalNameOf, type Member, withoutAbsent } from './app.ts';
 import { validName } from './names.ts';
 
-/** How the image of `service` is built, or why it is not. Undefined if the project has no `build` for it. */
-export function buildOf(project: Project, service: Field): Build | string | undefined {
+/** How the image of `service` is built, or why it is not. Undefined if the project has no `build` for it. `kept` replaces a context that cannot be built. */
+export function buildOf(
+  project: Project,
+  service: Field,
+  kept: () => Pick<Build, 'source' | 'file'> | undefined,
+): Build | string | undefined {
   const image = service.get('image')?.text() || undefined;
   const field = service.get('build') ?? (image === undefined ? undefined : sharedBuild(project, image));
   if (field === undefined) return undefined;
@@ -23,7 +27,8 @@ export function buildOf(project: Project, service: Field): Build | string | unde
       : 'its context is neither a directory nor a whole git repository';
   }
   const build = project.disk.buildIn(context.filePath(), named);
-  return typeof build === 'string' ? build : { field, ...build };
+  const usable = typeof build === 'string' ? (kept() ?? build) : build;
+  return typeof usable === 'string' ? usable : { field, ...usable };
 }
 
 /** The `build` of the service that makes `image`. */

@@ -31,6 +31,13 @@ export const secretsNamedIn = (text: string): readonly string[] =>
 export const withSecretVariables = (text: string): string =>
   text.replaceAll(secretReference, (_reference, secret: string) => `\${${variableOf(secret)}}`);
 
+/** The reverse. */
+export const withSecretReferences = (text: string): string =>
+  text.replaceAll(
+    /(?<!\$)\$\{SERVICE_SECRET_(\w+)\}/g,
+    (_variable, name: string) => `\${secrets.${name.toLowerCase().replaceAll('_', '-')}}`,
+  );
+
 function recipeOf(name: string): RandomRecipe | undefined {
   const [, kind, digits = '32'] = randomName.exec(name) ?? [];
   const length = Number(digits);

@@ -11,7 +11,7 @@ import type { App, Member } from './app.ts';
 /** Fills `member.env` with the values that Compose would give the container. */
 export function readEnvironment(
   { service, draft, env, unsetIn }: Member,
-  { project, unset }: Pick<App, 'project' | 'unset'>,
+  { project, unset, running }: Pick<App, 'project' | 'unset'> & Partial<Pick<App, 'running'>>,
 ): void {
   const own = new Map<string, string | undefined>();
   for (const [name, field] of service.get('environment')?.entries() ?? []) {
@@ -39,8 +39,8 @@ export function readEnvironment(
     if (project.disk.isFile(file))
       readDotenv(project.disk, file, env, { valueOf, whenUnset: unset.textFor, isRaw, unsetIn, unsetOf });
     else if (given !== undefined) draft.note('The given variables stand in for its env_file.');
-    else if (isRequired) throw item.error(`there is no file ${file}`);
-    else draft.note(`Its optional env_file ${file} does not exist.`);
+    else if (!isRequired) draft.note(`Its optional env_file ${file} does not exist.`);
+    else if (running?.has(draft) !== true) throw item.error(`there is no file ${file}`);
     for (const [name, value] of Object.entries(given ?? {})) {
       item.spend({ values: 1, chars: name.length + value.length });
       env.set(name, value);
@@ -62,6 +62,19 @@ export function readEnvironment(
   for (const name of agentVariables) {
     if (env.delete(name)) draft.say(`Left out: ${name}, which orion sets itself.`, 'env');
   }
+}
+
+/** Whether a variable may come from the shell, or from an `env_file` that is missing. */
+export function isFromElsewhere({ service }: Member, { project }: App): (name: string) => boolean {
+  const listed = new Set(
+    service
+      .get('environment')
+      ?.entries()
+      .map(([name]) => name),
+  );
+  const files = (service.get('env_file')?.items() ?? []).map((item) => (item.get('path') ?? item).filePath());
+  const lacksFile = !files.every(project.disk.isFile);
+  return (name) => lacksFile || listed.has(name);
 }
 
 /** The variables that the value of `name` lacks. Without a value, it has that of the variable `name`. */

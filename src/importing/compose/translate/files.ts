@@ -8,6 +8,7 @@ import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { committedFile } from './commit-mounts.ts';
+import { withSecretReferences } from './coolify.ts';
 import { type Bind, bindOf, type File, isCommitPath, type Mount, storedFile } from './host-paths.ts';
 import { validName } from './names.ts';
 
@@ -24,7 +25,7 @@ export const targetOf = (section: 'secrets' | 'configs', item: Field): string =>
   );
 
 function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: Field): Mount | File | Bind {
-  const { project, cluster, findings, unset } = app;
+  const { project, cluster, findings, unset, running } = app;
   const isSecret = section === 'secrets';
   const source = item.get('source');
   if (source === undefined) throw item.error('it needs a "source"');
@@ -62,6 +63,10 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
   }
   const variable = definition.get('environment')?.text();
   const data = variable === undefined ? definition.get('content')?.text() : definition.variable(variable);
+  // An export has references in place of passwords, which no file can resolve.
+  const isIncomplete = data === undefined || withSecretReferences(data) !== data;
+  const kept = isIncomplete ? running.keptFile(member.draft, path, `the content of ${key}`) : undefined;
+  if (kept !== undefined) return kept;
   if (data === undefined) {
     throw definition.error(
       variable === undefined

@@ -8,7 +8,7 @@ import { nodeLabel } from '../../../model/data-facts.ts';
 import { levelIn } from '../../../model/network/stack-facts.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
 import type { Mount as NodeMount } from '../../../model/services/container-schema.ts';
-import type { FileOrigin } from '../../../model/services/mounted-files-schema.ts';
+import type { FileOrigin, MountedArchive } from '../../../model/services/mounted-files-schema.ts';
 import { siteLevel } from '../../../model/services/site-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import {
@@ -26,9 +26,9 @@ import { outsideFilesOf } from './outside-files.ts';
 export interface Mount extends Pick<NodeMount, 'optional' | 'relabel' | 'propagation'> {
   readonly source?: string;
   readonly volume?: string;
-  readonly files?: string;
-  readonly origin?: FileOrigin;
-  readonly privileged?: true;
+  readonly files?: string | MountedArchive;
+  readonly origin?: FileOrigin | undefined;
+  readonly privileged?: true | undefined;
   readonly target: string;
   readonly readOnly?: boolean;
   readonly shared?: true;
@@ -38,8 +38,8 @@ export interface Mount extends Pick<NodeMount, 'optional' | 'relabel' | 'propaga
 }
 
 export interface File {
-  readonly secret?: string;
-  readonly setting?: string;
+  readonly secret?: string | undefined;
+  readonly setting?: string | undefined;
   readonly path: string;
 }
 
@@ -79,6 +79,7 @@ export function mountsOfBind(bind: Bind, written: readonly string[], app: App): 
   const inner = [...below, ...sharedBelow(bind, written, app)];
   const own =
     volumeMount(bind, app) ??
+    keptMount(bind, app) ??
     sentMount(bind, { written, inner }, app) ??
     optionalMount(bind, app) ??
     nodeMount(bind, app);
@@ -118,7 +119,7 @@ function sharedBelow(bind: Bind, written: readonly string[], app: App): readonly
 
 /** A mounted directory must show the written paths below it. One that is now stored elsewhere needs a mount of its own. */
 function innerMounts(bind: Bind, outer: Mount, inner: readonly string[], app: App): readonly Mount[] {
-  const placeOf = ({ volume, files }: Mount): string | undefined => volume ?? files;
+  const placeOf = ({ volume, files }: Mount): Mount['files'] => volume ?? files;
   return inner.flatMap((hostPath) => {
     const place = { ...bind.place, target: join(bind.place.target, relative(bind.hostPath, hostPath)) };
     const mount = volumeMount({ ...bind, hostPath, place }, app) ?? { source: hostPath, ...place };
@@ -215,6 +216,14 @@ function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void
     );
   }
 }
+
+const keptMount = (
+  { member, hostPath, place }: Bind,
+  { project, running, storage }: App,
+): Mount | File | undefined =>
+  running.has(member.draft) && place.readOnly === true && project.disk.contentAt(hostPath) === 'nothing'
+    ? running.keptFile(member.draft, place.target, storage.titleOf(hostPath))
+    : undefined;
 
 /** Read-only files of the project travel with the app, and some others do (outside-files.ts). */
 function sentMount(

@@ -6,6 +6,7 @@ import type { Project } from '../load/project.ts';
 import type { App, Member } from './app.ts';
 import { buildOf } from './build.ts';
 import { Names, validName } from './names.ts';
+import type { RunningApp } from './running-app.ts';
 
 /** The keys with which a container joins a namespace of another one, and the options that they become. */
 export const namespaceKeys = { network_mode: 'network', pid: 'pid', ipc: 'ipc' } as const;
@@ -24,6 +25,7 @@ export function membersOf(
   project: Project,
   findings: Findings,
   mayJoin: (container: string) => boolean,
+  running?: RunningApp,
 ): ReadonlyMap<string, Member> {
   const names = namesOf(project);
   for (const [title, profiles] of project.inactive) {
@@ -32,7 +34,7 @@ export function membersOf(
   const members = new Map<string, Member>();
   for (const [title, service] of project.services) {
     const draft = new ServiceDraft(names.of(title), (text) => service.spend(costOfText(text)));
-    const build = buildOf(project, service);
+    const build = buildOf(project, service, () => running?.keptBuild(draft));
     const image = service.get('image')?.text() ?? '';
     const member = {
       title,

@@ -5,10 +5,11 @@ import { shellNames } from '../../../model/manifest/rules.ts';
 import { literal, passwordParts } from '../../variable-values.ts';
 import type { App, Member } from './app.ts';
 import { extractCommandPasswords } from './command-passwords.ts';
+import { isFromElsewhere } from './environment.ts';
 
 export function setEnvironment(member: Member, app: App): void {
   const { title, draft, env } = member;
-  const { cluster, unset, stored, valueNames } = app;
+  const { cluster, unset, stored, valueNames, running } = app;
   const readable = new Set<string>();
   const marked = new Set([
     ...(member.service.get('x-orion')?.get('secretVariables')?.texts() ?? []),
@@ -30,7 +31,12 @@ export function setEnvironment(member: Member, app: App): void {
     });
     return [name, parts.join('')] as const;
   });
-  if (entries.length > 0) draft.set('env', Object.fromEntries(entries));
+  const own = Object.fromEntries(entries);
+  const all = {
+    ...own,
+    ...(running.has(draft) && running.keptVariables(draft, own, isFromElsewhere(member, app))),
+  };
+  if (Object.keys(all).length > 0) draft.set('env', all);
   if (readable.size > 0) {
     const hint =
       cluster === undefined
