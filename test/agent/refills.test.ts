@@ -136,11 +136,11 @@ describe.skipIf(process.platform !== 'linux')('the path of a deleted app', () =>
   });
 
   test.for([
-    { wish: 'show', isCovered: undefined, names: ['rows'] },
-    { wish: 'hide', isCovered: true, names: ['ORION-README.txt'] },
+    { wish: 'show', isCovered: undefined, phase: undefined },
+    { wish: 'hide', isCovered: true, phase: 'covered' },
   ])(
     'is surveyed after the request to $wish it that began before the deletion',
-    async ({ wish, isCovered, names }) => {
+    async ({ wish, isCovered, phase }) => {
       const { path, orders, hostPaths, surveyorOf } = machine();
       const setUsed = (isUsed: boolean): void => {
         orders.current.paths = orders.current.paths.map((one) => Object.assign({}, one, { isUsed }));
@@ -159,7 +159,7 @@ describe.skipIf(process.platform !== 'linux')('the path of a deleted app', () =>
         originals: [{ source: { kind: 'path', path } }],
       });
       await until('the request has ended', () => !paths.isChanging('data'));
-      expect([findings[0]?.isCovered, fs.readdirSync(path)]).toEqual([isCovered, names]);
+      expect([findings[0]?.isCovered, paths.recordAt(path)?.phase]).toEqual([isCovered, phase]);
     },
   );
 
