@@ -1,4 +1,5 @@
 // A ruleset that a user saves with `nft list ruleset`, while it has orion's tables: it loads at a boot, and its stale tables are corrected.
+// Also the rules that are left after a flush.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,6 +24,7 @@ import {
   sealBridge,
 } from '../../agent/runtimes/containers/bridge-firewall.ts';
 import { closeLoopback } from '../../agent/volumes/devices/drbd.ts';
+import { routedAddressOf, routedRange } from '../../src/model/network/service-address.ts';
 import { canHost } from '../hosts/hosts.ts';
 
 const machine = vi.hoisted(() => ({
@@ -152,6 +154,36 @@ async function loadAll(): Promise<void> {
   machine.run(['nft', 'add element inet orion_isolation_a refused { 172.16.0.2 . 247.0.0.5 }']);
   machine.run(['nft', 'add element ip orion_address_10_0_0_9 own { 10.0.0.7 . 40000 . 80 }']);
 }
+
+/** Those of `addresses` at which a program of the machine gets a datagram from the interface eth0. It must get the last one. */
+function reachedAmong(addresses: readonly string[]): readonly string[] {
+  const client = `ip link add name lan type veth peer name eth0 netns $1
+    ip address add 10.0.0.2/24 dev lan; ip link set lan up; ip route add default via 10.0.0.1
+    nsenter -t $1 -n sh -c 'ip address add 10.0.0.1/24 dev eth0; ip link set eth0 up'
+    for to in ${addresses.join(' ')}; do echo $to > /dev/udp/$to/5000; done; exec cat`;
+  const server = `const socket = require('dgram').createSocket('udp4').bind(5000, () =>
+      require('child_process').spawn('unshare', ['--net', 'bash', '-ec', process.argv[1], 'bash', process.pid]));
+    socket.on('message', (text) => { process.stdout.write(text); if (text.includes('${addresses.at(-1)}')) process.exit(); });`;
+  return machine.run(['timeout', '20', process.execPath, '-e', server, client]).trim().split('\n');
+}
+
+test.runIf(canHost).each([
+  ['admit a container', 'list tables', [routedAddressOf('dns'), '10.0.0.1']],
+  ['admit no other interface after a flush', 'flush ruleset', ['10.0.0.1']],
+])('the addresses of services %s', async (_, command, expected) => {
+  await boot();
+  const strict = strictRulesOf(
+    { closed: [], segments: [], relayKey: '' },
+    { agentId: 'a', servesNames: false },
+  );
+  const held = new HeldTable('orion_held', join(machine.directory, 'held'), () => {}, []);
+  onTestFinished(() => held.remove());
+  await held.load(strict.bodyAt(-3));
+  const ports = [{ name: 'dns', protocol: 'udp', port: 5_000 } as const];
+  await replaceTable('ip orion_1', nameRulesOf(new Map([['dns', ports]]), ['eth0']));
+  machine.run(['sh', '-ec', `ip link set lo up; ip route add local ${routedRange} dev lo; nft ${command}`]);
+  expect(reachedAmong([routedAddressOf('dns'), '10.0.0.1'])).toEqual(expected);
+});
 
 describe.runIf(canHost)('a saved ruleset', () => {
   test("loads with all of orion's tables on a machine without their interfaces and users", async () => {

@@ -9,7 +9,7 @@
 // - No container borrows the rights of a neighbour by using it as a router.
 //
 // They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy, and change its source.
-// After a flush, it would reach any program of the node instead, so one from an internal segment must have that source.
+// After a flush, it would reach any program of the node instead, so one from a container or another machine must have that source.
 
 import { groupBy } from '../../../src/lib/group-by.ts';
 import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
@@ -118,6 +118,7 @@ chain input {
 chain untranslated {
   type filter hook input priority ${priority + 110}
   iifname @sealed ip daddr ${routedRange} ip saddr != ${routedRange} drop
+  iifname != "lo" ip daddr ${routedRange} ip saddr != ${routedRange} ct direction original drop
 }
 chain named {
   ct direction reply accept
