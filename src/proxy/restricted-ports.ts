@@ -33,7 +33,7 @@ function restrictionsFor(
   table: NetworkTable,
   { own, called }: Readonly<Record<'own' | 'called', readonly string[]>>,
   { service, port }: Target,
-): readonly Restriction[] {
+): readonly Pick<Restriction, 'denied' | 'unknownRules'>[] {
   const facts = table.get('ports', 'all')?.nodes ?? {};
   const filtering = Object.keys(facts).filter((node) => facts[node]?.firewall !== undefined);
   const row = filtering.length === 0 ? undefined : table.get('service', service);
@@ -47,8 +47,8 @@ function restrictionsFor(
   const destination = destinationOf(service, published, { home, kept: table.get('kept', 'ports') });
   return restrictionsOf((node) => facts[node], { service, home, nodes }, destination).flatMap((one) => {
     if (own.includes(one.node) && facts[one.node]?.firewall?.chain === 'INPUT') return []; // The client has passed it.
-    // Only the proxy can serve several replicas, so a rule that it cannot apply would close them on every node.
     if (isSingle || one.node === home) return one;
-    return one.denied.length > 0 ? { denied: one.denied, unknownRules: [] } : [];
+    const denied = one.deniedAsStrangers; // W5
+    return denied.length > 0 ? { denied, unknownRules: [] } : [];
   });
 }

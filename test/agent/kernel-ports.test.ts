@@ -160,6 +160,16 @@ test("the container's node needs each rule of the home that only a kernel can ap
   });
 });
 
+test('for several replicas, a list of admitted clients is a problem, and a list of bans is none', () => {
+  const { isSingle: _, ...balanced } = web();
+  const problemsOf = (match: string) => plan(balanced, { facts: { firewall: denying(match) } }).problems;
+  expect(problemsOf('-m set ! --match-set friends src')).toEqual([
+    expect.stringMatching(/^service web cannot listen .*INPUT.*friends/),
+  ]);
+  expect(problemsOf('-m set --match-set bans src')).toEqual([]);
+  expect(problemsOf('-s 203.0.113.0/24')).toEqual([]);
+});
+
 test('a rule for the number that a port had at home also holds for its new number', () => {
   const firewall = denying('-s 203.0.113.0/24 -m conntrack --ctorigdstport 79');
   const kept = {

@@ -134,6 +134,8 @@ export function planOf(given: Circumstances): Plan {
   const [carried, named, problems]: [Carried[], Named[], string[]] = [[], [], []];
   const remote = new Map<string, string>();
   for (const [service, row] of given.rows.services) {
+    if (row.isSingle !== true)
+      problems.push(...row.ports.flatMap((port) => balancedProblemOf(service, port, given) ?? []));
     const location = row.isSingle === true ? locate(service, row, given) : undefined;
     if (location === undefined) continue;
     const address = typeof location === 'string' ? addressesIn(given).get(location) : undefined;
@@ -296,6 +298,20 @@ const placesByNode = (
     ]),
   );
 
+const refusalOf = (service: string, { protocol, port }: Pick<Carried, 'protocol' | 'port'>): string =>
+  `service ${service} cannot listen on ${protocol.toUpperCase()} port ${port} on this machine`;
+
+/** For several containers: whether the proxy refuses clients that the firewall of this node may admit (W5 of restrictions.ts). */
+function balancedProblemOf(service: string, port: PortRow, given: Circumstances): string | undefined {
+  if (port.target === undefined || placesOn(given.node, { service, port }, given).length === 0)
+    return undefined;
+  const destination = destinationOf(service, port, { home: undefined, kept: undefined });
+  const restriction = restrictionOn(given.facts, service, destination);
+  if (restriction === undefined || isDeepStrictEqual(restriction.deniedAsStrangers, restriction.denied))
+    return undefined;
+  return `${refusalOf(service, destination)} for the clients that its firewall lists, since the proxy serves that port. For that port, move these rules to the chain INPUT of each node: ${restriction.unknownRules.join('; ')}`;
+}
+
 /** Returns a problem if a rule cannot be applied (W3 of restrictions.ts). `hasWay`: false if the proxy would serve the port. */
 function denialsOf(
   { service, row: { home }, port, location }: Publication,
@@ -315,7 +331,7 @@ function denialsOf(
     service,
     destination,
   );
-  const refusal = `service ${service} cannot listen on ${port.protocol.toUpperCase()} port ${destination.port} on this machine`;
+  const refusal = refusalOf(service, destination);
   const unmet = unmetAmong(restrictions, applied);
   if (unmet !== undefined)
     return `${refusal}: the firewall of ${unmet.node} restricts that port, and ${host}, which runs the service, does not. Add these rules there: ${unmet.rules}`;
@@ -330,7 +346,11 @@ function denialsOf(
 }
 
 /** Without those that another program has there. None if they stay behind its firewall (guarded.ts). */
-function placesOn(node: string, { service, port }: Publication, given: Circumstances): readonly PortPlace[] {
+function placesOn(
+  node: string,
+  { service, port }: Pick<Publication, 'service' | 'port'>,
+  given: Circumstances,
+): readonly PortPlace[] {
   const { held = [], guarded = [] } = factsOn(node, given) ?? {};
   if (guarded.includes(service)) return [];
   return placesOf(service, port, keptPortsOn(given.rows.kept, [node]))

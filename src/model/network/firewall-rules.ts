@@ -5,6 +5,8 @@
 //     network, or else on that of the default route, and calls the machine's address there.
 // F2. A match that depends on anything else, such as an ipset, a country or a rate, is unknown. A denial that depends on one is
 //     returned as the rules that make it up.
+// F3. A stranger is a client that is in no set or country of a rule, and within every rate. A list of bans lets it pass, and a list of
+//     admitted clients does not.
 
 import { groupBy } from '../../lib/group-by.ts';
 import {
@@ -36,6 +38,8 @@ export interface Restriction {
   readonly denied: Spans;
   /** The rules that may refuse further ones (F2). */
   readonly unknownRules: readonly string[];
+  /** The clients that are refused if they are strangers (F3). They include `denied`. */
+  readonly deniedAsStrangers: Spans;
 }
 
 const appContainer = { address: '172.16.131.254', bridge: 'orion0000000000' };
@@ -49,6 +53,18 @@ export function restrictionOf(
   destination: Destination,
   hasPolicy: boolean,
 ): Restriction | undefined {
+  const { denied, unknownRules } = refusalsOf(firewall, destination, { hasPolicy, isStranger: false });
+  if (unknownRules.length === 0)
+    return denied.length === 0 ? undefined : { denied, unknownRules, deniedAsStrangers: denied };
+  const ofStrangers = refusalsOf(firewall, destination, { hasPolicy, isStranger: true });
+  return { denied, unknownRules, deniedAsStrangers: ofStrangers.denied };
+}
+
+function refusalsOf(
+  firewall: Firewall,
+  destination: Destination,
+  { hasPolicy, isStranger }: { readonly hasPolicy: boolean; readonly isStranger: boolean },
+): Pick<Restriction, 'denied' | 'unknownRules'> {
   const chains = groupBy(firewall.rules, (rule) => rule.split(' ')[1] ?? '');
   let denied: Spans = [];
   const unknownRules = new Set<string>();
@@ -60,10 +76,10 @@ export function restrictionOf(
   const follow = (chain: string, sources: Spans, via: readonly string[]): Spans => {
     let [left, returned] = [sources, [] as Spans];
     for (const rule of chains.get(chain) ?? []) {
-      const { from, isUnknown, action, isGoto } = readRule(rule, firewall, destination);
+      const { from, isUnknown, matchesStranger, action, isGoto } = readRule(rule, firewall, destination);
       const matching = intersection(left, from);
-      if (matching.length === 0) continue;
-      const doubts = isUnknown || action === 'NFQUEUE' ? [...via, rule] : via;
+      if (matching.length === 0 || (isStranger && !matchesStranger)) continue;
+      const doubts = (isUnknown && !isStranger) || action === 'NFQUEUE' ? [...via, rule] : via;
       let back: Spans = [];
       if (chains.has(action)) {
         steps += 1;
@@ -89,30 +105,42 @@ export function restrictionOf(
     if (exceptions.size === 0) denied = union(denied, undecided);
     else for (const one of [...exceptions, `-A ${firewall.chain} -j DROP`]) unknownRules.add(one);
   }
-  return denied.length + unknownRules.size === 0 ? undefined : { denied, unknownRules: [...unknownRules] };
+  return { denied, unknownRules: [...unknownRules] };
 }
 
 interface Reading {
   /** Empty if it cannot match. */
   readonly from: Spans;
   readonly isUnknown: boolean;
+  /** Whether its unknown matches hold for a stranger (F3). */
+  readonly matchesStranger: boolean;
   readonly action: string;
   readonly isGoto: boolean;
 }
+
+/** The unknown options that hold for a stranger. */
+const withinRate = /^--(?:limit|\w+-upto|set)$/;
 
 /** `rule` is a line of iptables-save, which writes each option in one way. */
 function readRule(rule: string, firewall: Firewall, destination: Destination): Reading {
   const [, matches = '', jump, action = ''] =
     /^-A \S+(.*?)(?: -([jg]) (\S+).*)?$/.exec(rule.replace(/ --comment ("(\\.|[^"\\])*"|\S+)/, '')) ?? [];
-  let [from, isUnknown] = [allAddresses, false];
+  let [from, isUnknown, matchesStranger] = [allAddresses, false, true];
+  // The first unknown option of a module is its test. The further ones are parameters of that.
+  let isTest = true;
   for (const [, not, option = '', value = ''] of matches.matchAll(/ (! )?(-\S+)((?: [^-! ]\S*)*)/g)) {
-    if (option === '-m') continue;
+    if (option === '-m') {
+      isTest = true;
+      continue;
+    }
     const match = matchOf(option, value.trim(), firewall, destination);
     const sources = typeof match === 'boolean' ? (match ? allAddresses : []) : match;
-    if (sources === undefined) isUnknown = true;
-    else from = intersection(from, not === undefined ? sources : complement(sources));
+    if (sources === undefined) {
+      if (isTest) matchesStranger &&= withinRate.test(option) === (not === undefined);
+      [isUnknown, isTest] = [true, false];
+    } else from = intersection(from, not === undefined ? sources : complement(sources));
   }
-  return { from, isUnknown, action, isGoto: jump === 'g' };
+  return { from, isUnknown, matchesStranger, action, isGoto: jump === 'g' };
 }
 
 /** iptables also takes a mask that is no prefix. */

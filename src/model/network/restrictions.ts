@@ -6,6 +6,8 @@
 // W3. A rule that only a kernel can apply (F2 of firewall-rules.ts) closes the port, unless the container's node has it, too.
 // W4. The port of a route, or of a container on its node's network, belongs to a program. So W2 and W3 hold with the chain INPUT, and
 //     the rules of a machine also hold at its kept address.
+// W5. Only the proxy can serve several replicas, so W3 would close them on every machine that has a list of bans. Apart from W2, it
+//     treats each of their clients as a stranger (F3 of firewall-rules.ts).
 
 import type { Node, Service } from '../objects.ts';
 import { adoptedLabel } from '../volumes/conversion.ts';
