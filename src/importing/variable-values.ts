@@ -34,6 +34,19 @@ export const holdsPassword = (name: string, value: string): boolean => passwordP
 export const passwordsIn = (variables: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(variables).flatMap(([name, value]) => (holdsPassword(name, value) ? [name] : []));
 
+/** What the secret for the part `at` of `passwordParts` is named after. */
+export const passwordTitle = (program: string, variable: string, at: number): string =>
+  `${program} ${variable}${at > 1 ? ` ${(at + 1) / 2}` : ''}`;
+
+/** `cluster`: undefined for `orion import`. */
+export function plainPasswordsNote(names: readonly string[], cluster: object | undefined): string {
+  const hint =
+    cluster === undefined
+      ? 'In a secure cluster, orion start stores them as secrets; or use orion secret set and ${secrets.NAME}.'
+      : 'Only a secure cluster keeps secrets: orion cluster lock';
+  return `Passwords in plain text: ${names.join(', ')}. ${hint}`;
+}
+
 /** Whether the text of a file has a private key, or a line such as `password: …` or `TOKEN=…`. */
 export const showsPassword = (text: string): boolean =>
   text.includes('PRIVATE KEY-----') ||

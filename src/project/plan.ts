@@ -164,7 +164,8 @@ async function projectBy(
   const options = { name: app, profiles: [], env: {}, variables, environment: undefined };
   if (definition.kind === 'processes') {
     const { draftOfFile } = await import('./other-tools/convert-file.ts');
-    return { ...(await imported(await draftOfFile(file, options), file, request)), definedBy };
+    const draft = await draftOfFile(file, { ...options, cluster });
+    return { ...(await imported(draft, file, request)), values: draft.stored, definedBy };
   }
   const { importCompose } = await import('./other-tools/compose/compose.ts');
   // At first, COMPOSE_FILE may name other files.

@@ -57,6 +57,16 @@ test.each<[string, Files, object]>([
   ]);
 });
 
+test('the passwords of a Procfile become secrets, if the cluster keeps secrets', async () => {
+  const root = folderWith({ Procfile: 'web: sleep 9', '.env': 'DB_PASSWORD=hunter2' });
+  const { plan } = await planIn(root);
+  expect(plan.values).toEqual([{ kind: 'secret', name: 'shop-web-db-password', data: 'hunter2' }]);
+  expect(plan.manifests).not.toContain('hunter2');
+  const { plan: insecure } = await planIn(root, { cluster: { ...cluster, isSecure: false } });
+  expect(insecure.values).toEqual([]);
+  expect(insecure.notes.join()).toMatch(/DB_PASSWORD.*orion cluster lock/);
+});
+
 test.each<[string, (directory: string) => Files]>([
   ['source', (at) => service(`source: ${at}`)],
   ['envFile', (at) => service(`path: /, envFile: ${at}/private`)],

@@ -116,6 +116,27 @@ test('a secure cluster gets the passwords as secrets, and a second start changes
   expect(await versions()).toEqual(before);
 });
 
+test("a secure cluster gets the passwords of a Procfile's .env as secrets, and its program their values", async () => {
+  const { cluster, signer } = await startLocked({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
+  await cluster.atHighestLevel();
+  const token = await tokenFor(cluster, 'ann');
+  const client = new OrionClient({ peers: cluster.peerUrls(), ca: signer.certificate, token });
+  const env = {
+    HOME: folderWith({}, 'home'),
+    ORION_TOKEN: token,
+    ORION_CA: signer.certificate,
+    ORION_PEERS: cluster.peerUrls().join(','),
+  };
+  const directory = folderWith({ Procfile: 'worker: sleep 600', '.env': 'DB_PASSWORD=correct-horse\n' });
+  const script = 'test ! -e .env && test "$DB_PASSWORD" = correct-horse';
+
+  expect(await orion(['start', directory], env)).toMatchObject({ exitCode: 0 });
+  expect(JSON.stringify(await client.listAll('services'))).not.toContain('correct-horse');
+  expect(await orion(['exec', 'worker', '--', 'sh', '-c', script], env)).toMatchObject({ exitCode: 0 });
+  expect(servicesIn(await orion(['start', directory], env))).toBe('service/worker unchanged\n');
+});
+
 test('an insecure cluster keeps generated values, and start neither replaces other services nor skips an edit', async () => {
   const cluster = await Cluster.start({ peers: 1, agents: 1 });
   onTestFinished(() => cluster.stop());

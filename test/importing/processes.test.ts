@@ -5,10 +5,10 @@ import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { argumentsOf } from '../../src/importing/command-line.ts';
-import { findingsOf, summaryOf, textOfDraft } from '../../src/importing/draft.ts';
+import { attentionOf, findingsOf, summaryOf, textOfDraft } from '../../src/importing/draft.ts';
 import { ManifestFiles } from '../../src/project/manifest-file.ts';
 import { draftOfFile } from '../../src/project/other-tools/convert-file.ts';
-import { copyOfCase, folderWith, programsIn } from './folder.ts';
+import { copyOfCase, folderWith, manifestIn, programsIn } from './folder.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -360,6 +360,35 @@ test('the summary names the passwords of .env', async () => {
   const summary = summaryOf(await draftOfFile(join(directory, 'Procfile'), options)).join('\n');
   expect(summary).toContain('plain text: DB_PASSWORD.');
   expect(summary).not.toContain('hunter2');
+});
+
+test('for a secure cluster, the passwords of an ecosystem file and its .env become secrets', async () => {
+  const env = { MODE: 'fast', API_TOKEN: 'own${secrets.text}', URL: 'redis://:first@cache' };
+  const directory = folderWith({
+    'ecosystem.json': json({ apps: [{ name: 'web', script: 'dist/main.js', env }] }),
+    'package.json': built,
+    '.gitignore': '.env',
+    '.env': 'API_TOKEN=unused\nDB_PASSWORD=second\nVITE_MAP_KEY=open\nOWN_KEY=${secrets.mine}\n',
+  });
+  const options = { name: 'store', environment: undefined, profiles: [], env: {} };
+  const draft = await draftOfFile(join(directory, 'ecosystem.json'), {
+    ...options,
+    cluster: { isSecure: true },
+  });
+  expect(Object.fromEntries(draft.stored.map(({ name, data }) => [name, data]))).toEqual({
+    'store-web-api-token': 'own${secrets.text}',
+    'store-web-db-password': 'second',
+    'store-web-url': 'first',
+  });
+  const [web] = manifestIn(textOfDraft(draft, ''))?.services ?? [];
+  expect(web?.spec.env).toEqual({ MODE: 'fast', VITE_MAP_KEY: 'open' });
+  expect(web?.spec.secrets?.env).toEqual({
+    API_TOKEN: '${secrets.store-web-api-token}',
+    DB_PASSWORD: '${secrets.store-web-db-password}',
+    OWN_KEY: '${secrets.mine}',
+    URL: 'redis://:${secrets.store-web-url}@cache',
+  });
+  expect(attentionOf(draft).join('\n')).toMatch(/build does not get .*DB_PASSWORD/);
 });
 
 test('the name of a directory in PATH stays text', () => {

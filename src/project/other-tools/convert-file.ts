@@ -5,6 +5,7 @@ import type { LoadOptions } from '../../importing/compose/load/project.ts';
 import type { ManifestDraft } from '../../importing/draft.ts';
 import { errorIn, validated } from '../../importing/validation.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
+import type { StoredValue } from '../../model/commit-plan.ts';
 import { parseDocument } from '../../model/documents/document.ts';
 import { isRaw } from '../../model/documents/raw.ts';
 import { foreignKind, foreignProgram } from '../../model/manifest/foreign-files.ts';
@@ -13,14 +14,20 @@ import { importCompose } from './compose/compose.ts';
 import { isCompose } from './compose/file-names.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
+import { extractPasswords, type Security } from './program-passwords.ts';
 
 interface ImportOptions extends LoadOptions {
   /** Of PM2: `production` for `env_production`. */
   readonly environment: string | undefined;
+  /** The cluster that will run the processes. */
+  readonly cluster?: Security;
 }
 
+/** `stored`: the values that the cluster must have before the manifest is applied. */
+export type FileDraft = ManifestDraft & { readonly stored: readonly StoredValue[] };
+
 /** The manifest for `file`. Throws `USAGE` for a file of another kind, and MALFORMED for one with a mistake in its syntax. */
-export async function draftOfFile(file: string, options: ImportOptions): Promise<ManifestDraft> {
+export async function draftOfFile(file: string, options: ImportOptions): Promise<FileDraft> {
   try {
     return await imported(file, options);
   } catch (error) {
@@ -29,14 +36,14 @@ export async function draftOfFile(file: string, options: ImportOptions): Promise
   }
 }
 
-async function imported(file: string, options: ImportOptions): Promise<ManifestDraft> {
+async function imported(file: string, options: ImportOptions): Promise<FileDraft> {
   switch (kindOf(file)) {
     case 'compose':
       return importCompose([file], options);
     case 'ecosystem':
-      return validated(await importEcosystem(file, options.environment));
+      return withPasswords(await importEcosystem(file, options.environment), options);
     case 'procfile':
-      return validated(importProcfile(file));
+      return withPasswords(importProcfile(file), options);
     default:
       throw new OrionError(
         'USAGE',
@@ -44,6 +51,9 @@ async function imported(file: string, options: ImportOptions): Promise<ManifestD
       );
   }
 }
+
+const withPasswords = (draft: ManifestDraft, { name = draft.name, cluster }: ImportOptions): FileDraft =>
+  validated({ ...draft, stored: extractPasswords(draft, name, cluster) });
 
 function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined {
   if (isCompose(file)) return 'compose';

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ServiceDraft } from '../../importing/draft.ts';
-import { literal, passwordsIn } from '../../importing/variable-values.ts';
+import { literal } from '../../importing/variable-values.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import { agentVariables } from '../../model/manifest/rules.ts';
 import { parseEnvFile } from '../env-file.ts';
@@ -28,13 +28,6 @@ export function setEnvFile(
         `${basename(file)} is not sent; each apply reads it. Its values are visible in the cluster: keep passwords in secrets.`,
         'envFile',
       );
-      const passwords = passwordsIn(variables).join(', ');
-      if (passwords !== '') {
-        draft.say(
-          `Passwords of ${basename(file)} that the cluster stores in plain text: ${passwords}. In a manifest, use orion secret set and \${secrets.NAME}.`,
-          'envFile',
-        );
-      }
     }
     return variables;
   } catch (error) {
@@ -61,13 +54,6 @@ export function setVariables(
     else env[name] = literal(value);
   }
   if (Object.keys(env).length > 0) draft.set('env', env);
-  const passwords = passwordsIn(env);
-  if (passwords.length > 0) {
-    draft.say(
-      `Passwords in plain text: ${passwords.join(', ')}. Use orion secret set and \${secrets.NAME}.`,
-      'env',
-    );
-  }
   if (env['PATH'] !== undefined) draft.say('PATH replaces that of the node.', 'env', 'PATH');
 
   const { root, directory, needs } = program;

@@ -37,6 +37,7 @@ import { settledApp } from './protect/progress.ts';
 import type { ComposeStart } from './start-compose.ts';
 import { changeOfFiles, type Imported, recordFiles } from './start-files.ts';
 import { assertSameProject, isListed, ownerOf, programsIn } from './start-owner.ts';
+import { storeValues } from './stored-values.ts';
 import { changedServices } from './trace-ids.ts';
 
 export interface ImportRequest {
@@ -47,6 +48,9 @@ export interface ImportRequest {
   readonly prune: boolean;
   readonly yes: boolean;
 }
+
+/** What precedes the first apply of a start. */
+type Preparation = Pick<ComposeStart, 'bindTo' | 'prepare'>;
 
 export abstract class ImportingCommand extends FollowCommand {
   override verbose = verboseOption();
@@ -86,8 +90,13 @@ export abstract class ImportingCommand extends FollowCommand {
     if (!yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
       await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
     }
-    const response = await this.#apply(client, draft, request, compose);
-    recordFiles(draft, await programsIn(client), { env, say: (text) => this.say(text) });
+    const { say, detail } = this.terminal;
+    const preparation: Preparation = compose ?? {
+      bindTo: undefined,
+      prepare: (_, dryRun) => storeValues(client, draft, { env, say, detail, dryRun }),
+    };
+    const response = await this.#apply(client, draft, request, preparation);
+    recordFiles(draft, await programsIn(client), { env, say });
     const members = programs.filter((one) => ownerOf(one) === draft.name);
     if (members.some((one) => isListed(draft, one) && !isImportedFrom(one, draft.directory)))
       this.say(printable(`${draft.name} belongs to ${draft.directory} from now on`));
@@ -153,16 +162,18 @@ export abstract class ImportingCommand extends FollowCommand {
     client: OrionClient,
     draft: ManifestDraft,
     { paths, prune }: ImportRequest,
-    compose?: ComposeStart,
+    preparation?: Preparation,
   ): Promise<ApplyResponse> {
-    const options = { prune, bindTo: compose?.bindTo, stderr: this.context.stderr };
+    const options = { prune, bindTo: preparation?.bindTo, stderr: this.context.stderr };
     labelAsImported(draft);
     try {
       const files = await ManifestFiles.of(
         documentOfDraft(prune ? draft : await withInactiveRoutes(client, draft)),
         this.context,
       );
-      await compose?.prepare(files.manifests, () => applyFiles(client, files, { ...options, dryRun: true }));
+      await preparation?.prepare(files.manifests, () =>
+        applyFiles(client, files, { ...options, dryRun: true }),
+      );
       return await applyFiles(client, files, options);
     } catch (error) {
       if (!isOrionError(error) || error.issues.length === 0) throw error;

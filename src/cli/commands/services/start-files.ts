@@ -4,16 +4,16 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { lineOf } from '../../../importing/command-line.ts';
-import type { ManifestDraft } from '../../../importing/draft.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { isImportedFrom } from '../../../project/detect/origin.ts';
+import type { FileDraft } from '../../../project/other-tools/convert-file.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
 import { ownerOf } from './start-owner.ts';
 import type { Reporting } from './stored-values.ts';
 
-export type Imported = ManifestDraft & { readonly files: readonly string[] };
+export type Imported = FileDraft & { readonly files: readonly string[] };
 
 type Programs = readonly (Service | Job)[];
 

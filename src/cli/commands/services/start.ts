@@ -111,7 +111,9 @@ export class StartCommand extends ImportingCommand {
     const isNew = service === undefined && this.names.length === 1;
     const file = isNew ? await this.#processFile(client, first) : undefined;
     if (file !== undefined) {
-      const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
+      const cluster = { isSecure: (await client.security()).mode === 'locked' };
+      const options = { name: this.name, environment: undefined, profiles: [], env: this.context.env };
+      const draft = await draftOfFile(file, { ...options, cluster });
       return this.startImported(
         client,
         { ...draft, name: this.#nameOf(draft), files: [file] },

@@ -2,7 +2,7 @@
 // names them. Either way, the container gets the same values.
 
 import { shellNames } from '../../../model/manifest/rules.ts';
-import { literal, passwordParts } from '../../variable-values.ts';
+import { literal, passwordParts, passwordTitle, plainPasswordsNote } from '../../variable-values.ts';
 import type { App, Member } from './app.ts';
 import { extractCommandPasswords } from './command-passwords.ts';
 import { isFromElsewhere } from './environment.ts';
@@ -24,7 +24,7 @@ export function setEnvironment(member: Member, app: App): void {
         readable.add(name);
         return resolved;
       }
-      let secret = valueNames.of(`${title} ${name}${at > 1 ? ` ${(at + 1) / 2}` : ''}`);
+      let secret = valueNames.of(passwordTitle(title, name, at));
       while (unset.isInFile(secret)) secret = valueNames.of(secret);
       stored.set(secret, { kind: 'secret', name: secret, data: part });
       return `\${secrets.${secret}}`;
@@ -37,11 +37,5 @@ export function setEnvironment(member: Member, app: App): void {
     ...(running.has(draft) && running.keptVariables(draft, own, isFromElsewhere(member, app))),
   };
   if (Object.keys(all).length > 0) draft.set('env', all);
-  if (readable.size > 0) {
-    const hint =
-      cluster === undefined
-        ? 'In a secure cluster, orion start stores them as secrets; or use orion secret set and ${secrets.NAME}.'
-        : 'Only a secure cluster keeps secrets: orion cluster lock';
-    draft.say(`Passwords in plain text: ${[...readable].join(', ')}. ${hint}`, 'env');
-  }
+  if (readable.size > 0) draft.say(plainPasswordsNote([...readable], cluster), 'env');
 }
