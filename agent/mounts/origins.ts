@@ -1,7 +1,7 @@
 // Finds out whether mounted files have changed at their origin on this node, and uploads them (src/features/origins/schema.ts).
 //
 // An origin that is gone, empty, unreadable or too large counts as unchanged, so the cluster keeps its last good copy.
-// So does one in a converted directory while that does not show its volume.
+// So does one that is in a converted path, or contains one, while that path does not show its volume.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -9,7 +9,6 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128 } from '../../src/lib/hash.ts';
-import { isWithin } from '../../src/lib/posix-path.ts';
 import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { archiveOf, tarOf } from '../../src/project/mounted-archives.ts';
 import { listMounted, type MountedEntry } from '../../src/project/mounted-entries.ts';
@@ -18,7 +17,7 @@ import type { readOrigin } from '../../src/protocol/agent/origins.ts';
 import type { ModuleHost } from '../module.ts';
 import { conversionsAt, isInPlace } from '../runtimes/containers/mounted-files.ts';
 import { hangs } from '../shares/shares.ts';
-import { noteName, type PathRecord } from '../volumes/host-paths/record.ts';
+import { noteName, noteTitle, type PathRecord } from '../volumes/host-paths/record.ts';
 
 type Question = BodyOf<typeof readOrigin>;
 
@@ -51,7 +50,7 @@ export class Origins {
       const isEmpty = entries.every(({ kind, bytes }) => kind !== 'link' && bytes === 0);
       if (isEmpty || this.#settled.get(key) === state) return {};
       const conversions = conversionsAt(path, this.#host);
-      if (!conversions.every((one) => showsVolumeAt(path, one))) return {};
+      if (!conversions.every(showsVolume)) return {};
       if (entries.some(({ file }) => Math.abs(Date.now() - fs.lstatSync(file).ctimeMs) < quietMs))
         return { isChanging: true };
       const tar = packIfChanged(path, question.plain);
@@ -84,11 +83,9 @@ export class Origins {
 const stateOf = (path: string, entries: readonly MountedEntry[]): string =>
   hash128(JSON.stringify([path, entries.map((one) => [one.path, one.version, one.mode])]));
 
-const showsVolumeAt = (origin: string, { phase, path, file }: PathRecord): boolean =>
+const showsVolume = ({ phase, path, file }: PathRecord): boolean =>
   phase === 'covered' &&
-  file === undefined &&
-  isWithin(origin, [path]) &&
-  !fs.existsSync(join(path, noteName));
+  !(file === undefined ? fs.existsSync(join(path, noteName)) : readWithoutLinks(path).includes(noteTitle));
 
 /** Certbot points its links to the file with the next number. A link that leads elsewhere by now could expose any file of the node. */
 function pathOf({ path, link }: Question): string {

@@ -1,12 +1,13 @@
 // Which changes at the origin of mounted files replace the cluster's copy.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ModuleHost } from '../../agent/module.ts';
 import { Origins } from '../../agent/mounts/origins.ts';
 import {
   noteName,
+  noteTitle,
   type PathRecord,
   recordFileOf,
   recordsDirectoryOf,
@@ -18,14 +19,14 @@ interface Rig {
   readonly file: string;
   /** `meanwhile` happens between the check that the files are at rest, and their packing. */
   readonly read: (path: string, meanwhile?: () => void) => ReturnType<Origins['read']>;
-  readonly convert: () => void;
+  readonly convert: (fields?: Partial<PathRecord>) => void;
 }
 
 async function withCertificate(): Promise<Rig> {
   const directory = fs.realpathSync(await tempDirectory());
-  const certificates = join(directory, 'certificates');
+  const certificates = join(directory, 'site', 'certificates');
   const file = join(certificates, 'site.pem');
-  for (const one of [certificates, recordsDirectoryOf(directory)]) fs.mkdirSync(one);
+  for (const one of [certificates, recordsDirectoryOf(directory)]) fs.mkdirSync(one, { recursive: true });
   fs.writeFileSync(file, 'renewed');
   const archives = { upload: async () => {} } as unknown as ModuleHost['archives'];
   const origins = new Origins({ directory, archives, log: () => {} });
@@ -53,7 +54,8 @@ async function withCertificate(): Promise<Rig> {
       now.mockImplementation(() => (meanwhile?.(), laterMs));
       return origins.read({ path, plain: 'earlier', isSecure: false });
     },
-    convert: () => fs.writeFileSync(recordFileOf(directory, record.uid), JSON.stringify(record)),
+    convert: (fields) =>
+      fs.writeFileSync(recordFileOf(directory, record.uid), JSON.stringify({ ...record, ...fields })),
   };
 }
 
@@ -74,5 +76,21 @@ test('an origin that another app has converted is followed while its path shows 
   convert();
   for (const path of [file, certificates]) expect((await read(path)).changed?.isInVolume).toBe(true);
   fs.renameSync(file, join(certificates, noteName));
+  expect([await read(file), await read(certificates)]).toEqual([{}, {}]);
+});
+
+test('an origin that contains a converted directory is followed while that shows the volume', async () => {
+  const { certificates, file, read, convert } = await withCertificate();
+  convert();
+  expect((await read(dirname(certificates))).changed?.isInVolume).toBe(true);
+  fs.renameSync(file, join(certificates, noteName));
+  expect(await read(dirname(certificates))).toEqual({});
+});
+
+test('a converted file is followed while it shows the volume', async () => {
+  const { certificates, file, read, convert } = await withCertificate();
+  convert({ path: file, file: 'site.pem' });
+  for (const path of [file, certificates]) expect((await read(path)).changed?.isInVolume).toBe(true);
+  fs.writeFileSync(file, `${noteTitle}\n`);
   expect([await read(file), await read(certificates)]).toEqual([{}, {}]);
 });

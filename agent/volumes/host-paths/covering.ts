@@ -20,10 +20,9 @@ import type { PathOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { inodeMarkOf } from '../conversion/marks.ts';
 import { ConvertedPath, openPlain, pathOfOpen, pinned, statsOf } from './converted-path.ts';
-import { noteName, type PathRecord, recordsDirectoryOf } from './record.ts';
+import { noteName, noteTitle, type PathRecord, recordsDirectoryOf } from './record.ts';
 
 const stashesName = '.orion-originals';
-const noteTitle = '# The data of this path is in a volume of orion.';
 
 const noteOf = ({ name, app }: PathRecord): string => `${noteTitle}
 #

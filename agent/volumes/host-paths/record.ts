@@ -42,6 +42,8 @@ export type PathRecord = z.infer<typeof recordSchema>;
 
 /** The only entry of a directory that does not show its volume. */
 export const noteName = 'ORION-README.txt';
+/** The first line of a note, which also takes the place of a single file. */
+export const noteTitle = '# The data of this path is in a volume of orion.';
 
 export const recordsDirectoryOf = (agentDirectory: string): string => join(agentDirectory, 'paths');
 
