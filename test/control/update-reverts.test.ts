@@ -183,6 +183,21 @@ test.for([
   expect(warnings).toEqual(warns ? [expect.stringContaining('web goes back from')] : []);
 });
 
+test('a file that goes back to the image of an update gets that warning, too', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start(2, { tag: '2', skipsTrial: true });
+  expect(await world.finish()).toBe('updated');
+  world.schema = 1; // This world's nodes find version 1 under every tag.
+  world.run(applyingApp(shop({}, { image: 'web:4' })));
+  await world.pass(15);
+  const manifests = parseManifests(appText(shop()), 'json');
+  world.run({ kind: 'manifest.apply', manifests, prune: false });
+  const { state } = world.lab;
+  expect(versionWarnings(state, manifests, state.appliedIndex)).toEqual([
+    expect.stringContaining('web goes back from 4 to 2'),
+  ]);
+});
+
 test('the hint of a failed update still goes back after an edit', async () => {
   const published = { ports: [{ ...sql, publish: 5432 }] };
   const world = await prepared(await UpdateWorld.running(shop(published)));

@@ -23,12 +23,10 @@ export function versionWarnings(
     .flatMap(({ services }) => services)
     .flatMap((written) => {
       const service = view.services.get(written.name);
-      return service === undefined
-        ? []
-        : (pendingReturn(view, service) ??
-            overriddenImageText(written, view.revisionsOf(written.name).at(-1)) ??
-            downgrade(view, service, index) ??
-            []);
+      if (service === undefined) return [];
+      // The image of an update is a downgrade, too, once a later tag has run.
+      const overridden = overriddenImageText(written, view.revisionsOf(written.name).at(-1));
+      return pendingReturn(view, service) ?? downgrade(view, service, index) ?? overridden ?? [];
     });
   return [...new Set(warnings)];
 }
