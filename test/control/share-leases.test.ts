@@ -118,6 +118,62 @@ test('a renamed service waits for the end of its former replica', async () => {
   expect(world.running('store')).toHaveLength(1);
 });
 
+describe('a service that is renamed while its node is cut off', () => {
+  async function renamed(size: typeof three, afterSeconds: number, app: object = {}): Promise<ShareWorld> {
+    const world = await start(ofEngine, size, app);
+    world.cut('n1');
+    await world.pass(afterSeconds);
+    world.applyApp({ services: { store: ofEngine }, volumes: [], prune: true, ...app });
+    return world;
+  }
+
+  test.each([0, 30])('waits for the lease of its former replica; renamed after %d s', async (seconds) => {
+    const world = await renamed(three, seconds, { together: false });
+    await world.pass(55 - seconds);
+    expect(world.rows('store')).toEqual([]);
+    await world.pass(10);
+    expect(world.running('store')).toHaveLength(1);
+  });
+
+  test.each([true, false])('waits for `orion unbind` in a small cluster; together: %s', async (together) => {
+    const world = await renamed(two, 30, { together });
+    await world.pass(90);
+    expect(world.rows('store')).toEqual([]);
+    expect(JSON.stringify(world.lab.service('store').status.conditions)).toContain('`orion unbind store`');
+    expect(world.run({ kind: 'service.unbind', name: 'store' }).kind).not.toBe('refused');
+    await world.pass(3);
+    expect(world.running('store')).toHaveLength(1);
+  });
+
+  test('follows a failover of its volume in a small cluster', async () => {
+    const db = { container: { shares: [{ ...share, target: '/notes' }] }, ...mounting('data') };
+    const world = new ShareWorld();
+    world.size = two;
+    world.newTerm();
+    world.applyApp({ services: { db }, together: false });
+    await world.pass(5);
+    world.cut('n1');
+    await world.pass(30);
+    world.applyApp({ services: { store: db }, together: false, prune: true });
+    expect(world.failOver()).toBeUndefined();
+    await world.pass(5);
+    expect(world.running('store')).toHaveLength(1);
+  });
+
+  test('does not hold up a service that has run beside it', async () => {
+    const world = await start(ofEngine, two, { together: false });
+    world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
+    const app = { volumes: [], together: false, prune: true };
+    world.applyApp({ ...app, services: { db: ofEngine, player: ofEngine } });
+    await world.pass(5);
+    world.cut('n1');
+    await world.pass(30);
+    world.applyApp({ ...app, services: { player: { ...ofEngine, env: { THEME: 'dark' } } } });
+    await world.pass(10);
+    expect(world.running('player').map(({ spec }) => spec.revision)).toEqual([2]);
+  });
+});
+
 describe('a container with its own address', () => {
   const lan = { network: 'lan', driver: 'macvlan', subnet: '192.168.1.0/24', address: '192.168.1.53' };
   const db = { container: { lan: [lan] } };

@@ -9,6 +9,7 @@
 // H4. Without a held lease, successors wait until the node is back, or a user gives it up (src/server/control/lease-expiry.ts).
 // H5. The lease of `onIsolation: stop`, or of a group of volumes, takes the place of this one.
 // H6. An app that a fence would spare, such as a DNS server, gets none for an address. Its successor does not start while that answers.
+// H7. Once its service is deleted, as in a rename, a new one on the same share is its successor (src/server/state/lease-successors.ts).
 
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { Fenced } from '../../model/preconditions.ts';

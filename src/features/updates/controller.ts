@@ -8,11 +8,11 @@ import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { deadlineOfUpdate } from '../../model/holds/deadline.ts';
 import { restoreAttemptNumber, restoreIdOf } from '../../model/holds/undo-restores.ts';
-import { awaitedLease } from '../../model/services/leases.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
 import { activeUpdate, updateActivity } from '../../model/services/updates.ts';
 import { secondsText } from '../../model/volumes/ages.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
+import { awaitedLease } from '../../server/state/lease-successors.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import { type ConditionTimer, startupVerdict } from './control/verdict.ts';
@@ -164,9 +164,7 @@ export class UpdateController implements Controller {
         const [left] = replicasLeft(rowsOf(view), app);
         const { totalMs = 0 } = deadlineOfUpdate(step, app);
         // A lost replica may run on until its lease ends.
-        const isLeased = app.services.some(
-          (one) => awaitedLease(one, undefined, view.nodes.values()) !== undefined,
-        );
+        const isLeased = app.services.some((one) => awaitedLease(one, undefined, rowsOf(view)) !== undefined);
         if (left === undefined) return isLeased ? 'waits' : 'done';
         return lastedMs(step) > totalMs
           ? { message: `${left.spec.service} did not end on ${left.spec.node}` }

@@ -29,6 +29,10 @@ export const nodeLeaseShape = {
         index: z.int().describe('Which replica it is.'),
         app: z.string().optional().describe('Its app.'),
         volumes: z.array(z.string()).describe('The volumes that it mounts.'),
+        shares: z
+          .array(z.string())
+          .optional()
+          .describe('The shares that it alone writes to, and its addresses in LANs.'),
         seconds: z.int().optional().describe('The length of its lease. Absent: nothing ends it.'),
         since: z.int().describe('The index of the log entry that marked the node down.'),
       }),

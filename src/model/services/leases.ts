@@ -7,10 +7,10 @@
 // If a user shortens the lease, the former length counts until the node has acknowledged the change.
 // A replica that writes to a share has a lease of its own (src/features/share-leases/schema.ts), which may have no end.
 
-import { hasLan } from '../network/lan.ts';
-import type { Assignment, Node, Service, Volume } from '../objects.ts';
+import type { Assignment, Node, Volume } from '../objects.ts';
 import { isEnded, isHeld } from './replica.ts';
 import { volumeNamesOf } from './volumes.ts';
+import { leasedBy } from './written-data.ts';
 
 export type OpenLease = NonNullable<Node['status']['leases']>[number];
 export type Fence = NonNullable<Volume['status']['fence']>;
@@ -53,28 +53,8 @@ export function openLeaseOf(replica: Assignment, node: Node, since: number): Ope
     index,
     ...(workload.app !== undefined && { app: workload.app }),
     volumes: [...volumeNamesOf(workload)],
+    ...(spec.shareLease !== undefined && { shares: [...leasedBy(workload)] }),
     ...(!isEndless && { seconds }),
     since,
   };
-}
-
-/** Describes the lease that keeps `service` from starting on the node `target`, if there is one. An agent orders its own replicas. */
-export function awaitedLease(
-  { metadata, spec }: Service,
-  target: string | undefined,
-  nodes: Iterable<Node>,
-): string | undefined {
-  const isPredecessor = ({ service, app, volumes }: OpenLease): boolean =>
-    service === metadata.name ||
-    (app !== undefined && app === spec.app) ||
-    volumeNamesOf(spec).some((name) => volumes.includes(name));
-  for (const node of nodes) {
-    const { name } = node.metadata;
-    const lease = name === target ? undefined : node.status.leases?.find(isPredecessor);
-    if (lease === undefined) continue;
-    return lease.seconds === undefined
-      ? `${name}, on which ${lease.service} may still ${hasLan(spec) ? 'have its address' : 'write to its share'}: if that machine is off, run \`orion unbind ${lease.service}\``
-      : `the end of the lease of ${name}, which may run ${lease.service} for ${lease.seconds} s after it lost contact`;
-  }
-  return undefined;
 }

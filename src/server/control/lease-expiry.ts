@@ -8,6 +8,8 @@ import type { Assignment, Node } from '../../model/objects.ts';
 import { isBoundElsewhere } from '../../model/services/binding.ts';
 import type { OpenLease } from '../../model/services/leases.ts';
 import { isActiveReplica, isReserving } from '../../model/services/replica.ts';
+import { inheritsLease } from '../state/lease-successors.ts';
+import { rowsOf } from '../state/rows.ts';
 import type { RowChange, View } from '../state/view.ts';
 import type { EndLeasesCommand } from './plan.ts';
 
@@ -57,11 +59,14 @@ export class LeaseExpiry {
 }
 
 /** A user has removed the node, or has continued the app on another one with its volumes. */
-function isGivenUp({ metadata, status }: Node, { service, app }: OpenLease, view: View): boolean {
+function isGivenUp({ metadata, status }: Node, lease: OpenLease, view: View): boolean {
+  const { service, app } = lease;
+  const rows = rowsOf(view);
+  const heirs = rows.all('service').filter((one) => inheritsLease(one, lease, rows));
   const members = app === undefined ? [view.services.get(service) ?? []].flat() : view.membersOf(app);
   return (
     status.removing === true ||
-    members.some((one) => isBoundElsewhere(one, { index: 0, node: metadata.name }))
+    [...members, ...heirs].some((one) => isBoundElsewhere(one, { index: 0, node: metadata.name }))
   );
 }
 

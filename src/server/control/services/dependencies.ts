@@ -27,7 +27,6 @@ import {
   isStep,
   restartCausesOf,
 } from '../../../model/services/dependencies.ts';
-import { awaitedLease } from '../../../model/services/leases.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
 import {
@@ -40,6 +39,7 @@ import {
   isUnknown,
 } from '../../../model/services/replica.ts';
 import { leasedBy } from '../../../model/services/written-data.ts';
+import { awaitedLease } from '../../state/lease-successors.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { Wait } from '../wait.ts';
@@ -90,7 +90,7 @@ function waitForLease(service: Service, view: View): Wait | undefined {
   const { app, mounts, volumes, container } = service.spec;
   if ((app ?? mounts ?? volumes ?? container?.shares) === undefined) return undefined;
   const home = pinsOf({ members: [service] })[0]?.node ?? service.status.appNode?.name;
-  const subject = awaitedLease(service, home, view.nodes.values());
+  const subject = awaitedLease(service, home, rowsOf(view));
   return subject === undefined ? undefined : { subject };
 }
 

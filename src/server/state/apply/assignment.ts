@@ -38,7 +38,6 @@ import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus, gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
-import { awaitedLease } from '../../../model/services/leases.ts';
 import { withCurrentFiles } from '../../../model/services/mounted-files.ts';
 import {
   formerWriter,
@@ -52,6 +51,7 @@ import { trialsOn } from '../../../model/services/trials.ts';
 import { leasedBy } from '../../../model/services/written-data.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { lastGoodOf } from '../last-good.ts';
+import { awaitedLease } from '../lease-successors.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { trialFor, versionToStart } from '../trials.ts';
@@ -309,7 +309,7 @@ export function obstacleFromOthers(overlay: Overlay, service: Service, node: str
 
 /** Refuses a start while a predecessor may still run (A14). */
 function obstacleFromLease(overlay: Overlay, service: Service, node: string): Reason | undefined {
-  const lease = awaitedLease(service, node, overlay.nodes());
+  const lease = awaitedLease(service, node, overlay);
   return lease === undefined ? undefined : ['detail', `it waits for ${lease}`];
 }
 

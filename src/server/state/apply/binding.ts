@@ -31,6 +31,7 @@ import type { Binding, ReplicaData } from '../../../model/services/data-schema.t
 import type { OpenLease } from '../../../model/services/leases.ts';
 import { isReady } from '../../../model/services/replica.ts';
 import { isAlive } from '../../../model/volumes/operations.ts';
+import { inheritsLease } from '../lease-successors.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
@@ -193,8 +194,10 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
 }
 
 /** Ends the leases of `owner` that nothing else would end (D8). False if it has none. */
-function endWait(overlay: Overlay, { metadata: { name } }: Service): boolean {
-  const isEndless = ({ service, seconds }: OpenLease): boolean => service === name && seconds === undefined;
+function endWait(overlay: Overlay, owner: Service): boolean {
+  const isEndless = (lease: OpenLease): boolean =>
+    lease.seconds === undefined &&
+    (lease.service === owner.metadata.name || inheritsLease(owner, lease, overlay));
   const nodes = overlay.nodes().filter(({ status }) => status.leases?.some(isEndless));
   for (const node of nodes) {
     const leases = node.status.leases?.filter((one) => !isEndless(one));

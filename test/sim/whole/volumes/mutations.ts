@@ -67,7 +67,7 @@ export const leaseMutations: readonly Mutation[] = [
   {
     name: 'a successor does not wait for the lease',
     source: 'A14 of src/server/state/apply/assignment.ts',
-    file: 'src/model/services/leases.ts',
+    file: 'src/server/state/lease-successors.ts',
     edits: [{ find: 'name === target', replace: 'true' }],
   },
   {
