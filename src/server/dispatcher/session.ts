@@ -358,7 +358,7 @@ export class Session implements AgentSession {
   #handle(message: AgentUp): void {
     const state = this.#state;
     if (message.type === 'hello') {
-      if (state.kind === 'greeting') void this.#register(message);
+      if (state.kind === 'greeting') void this.#claimNode(message);
       else this.#drop('a second hello');
       return;
     }
@@ -421,7 +421,8 @@ export class Session implements AgentSession {
     if (event !== undefined) this.#host.onEvent(event);
   }
 
-  async #register(hello: Hello): Promise<void> {
+  /** Checks who the agent is, and takes the node from its earlier session. */
+  async #claimNode(hello: Hello): Promise<void> {
     if (hello.protocol !== agentProtocolVersion) {
       return this.refuse(`protocol ${hello.protocol} is not supported: use ${agentProtocolVersion}`);
     }
@@ -439,7 +440,7 @@ export class Session implements AgentSession {
     const refusal = await this.#host.claim(this, agent);
     if (this.isClosed) return;
     if (refusal !== undefined) return this.refuse(refusal);
-    this.#withLease(() => void this.#enter(hello, agent, reports));
+    this.#withLease(() => void this.#register(hello, agent, reports));
   }
 
   /** Runs `step` as soon as the peer has the lease of this term, unless the session ends first (S1). */
@@ -450,7 +451,8 @@ export class Session implements AgentSession {
     else clock.after(limits.leaderRetryMs, () => this.#withLease(step));
   }
 
-  async #enter(hello: Hello, agent: AgentIdentity, reports: ReportQueue): Promise<void> {
+  /** Writes the node into the state, and then welcomes or refuses the agent. */
+  async #register(hello: Hello, agent: AgentIdentity, reports: ReportQueue): Promise<void> {
     try {
       const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
       const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
