@@ -190,8 +190,6 @@ export class ComposeStart {
   /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
   async prepare(manifests: readonly Manifest[], dryRun: () => Promise<unknown>): Promise<void> {
     const [client, { context, say, detail, style }] = [this.#client, this.#terminal];
-    // An adoption has one plan for all its apps.
-    const sayUnlessAdopted = this.#protection.isAdoption === true ? detail : say;
     const { draft } = this;
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
@@ -201,7 +199,8 @@ export class ComposeStart {
     if (plan !== undefined && plan.rows.length > 0 && this.showsProtection) {
       const asks = this.#needsConsent(plan);
       const facts = { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure };
-      sayUnlessAdopted(renderPlan(plan, style));
+      // An adoption has one plan for all its apps.
+      (this.#protection.isAdoption === true ? detail : say)(renderPlan(plan, style));
       for (const line of consequencesOf(plan, facts)) (asks ? say : detail)(line);
       if (asks) await confirm(context, `this protects ${draft.name} as shown`);
     }
@@ -211,7 +210,7 @@ export class ComposeStart {
     const { isSecure } = this.#state.cluster;
     const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
     if (whyNot !== undefined)
-      sayUnlessAdopted(`note: keep the Compose file: the cluster keeps no copy, because ${whyNot}`);
+      say(`note: keep the Compose file of ${draft.name}: the cluster keeps no copy, because ${whyNot}`);
     const { conversion } = this;
     if (conversion === undefined) return;
     await dryRun();

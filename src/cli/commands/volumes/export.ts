@@ -22,7 +22,7 @@ export class VolumeExportCommand extends ClientCommand {
     category: 'Volumes',
     description: 'Write the files of a volume to standard output as a tar file.',
     details:
-      'The file shows one moment, like a copy, and has no excluded paths. A volume above 64 MiB is read from a fresh copy on a holder. Without one, its node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written. With --path, it writes the content of one file instead, which may be from the history.',
+      'The file shows one moment, like a copy, and has no excluded paths. A volume above 4 MiB is read from a fresh copy on a holder. Without one, its node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written. With --path, it writes the content of one file instead, which may be from the history.',
     examples: [
       ['Save a volume on this machine', '$0 volume export db > db.tar'],
       [

@@ -37,7 +37,7 @@ export class ClusterTakeoverCommand extends MachineCommand {
     category: 'Cluster',
     description: 'Continue the cluster and all apps on this machine after the loss of the quorum.',
     details:
-      'Run it as root on a surviving machine with a peer. It shows what each app loses, and asks you to confirm that the lost machines are off: one that is only cut off keeps writing. Then this machine becomes the only voter, and all volumes of the lost machines fail over. It restores no backup. It refuses while a leader responds, or the machine of a silent peer. Repeat the command after an interruption.',
+      'Run it as root on a surviving machine with a peer. It shows the age of the oldest copy and the apps that stay down, and asks you to confirm that the lost machines are off: one that is only cut off keeps writing. Then this machine becomes the only voter, and all volumes of the lost machines fail over. It restores no backup. It refuses while a leader responds, or the machine of a silent peer. Repeat the command after an interruption.',
     examples: [
       ['After the first of two machines has died', '$0 cluster takeover'],
       ['In a script', '$0 cluster takeover --yes'],
