@@ -160,6 +160,21 @@ describe('a service that is renamed while its node is cut off', () => {
     expect(world.running('store')).toHaveLength(1);
   });
 
+  test('waits for `orion unbind` also if it has a new volume on another node, and keeps that', async () => {
+    const world = await start(ofEngine, two, { together: false });
+    world.cut('n1');
+    await world.pass(30);
+    const store = { container: { shares: [{ ...share, target: '/notes' }] }, ...mounting('data') };
+    const app = { services: { store, other: mounting('data') }, together: false, prune: true };
+    world.applyApp(app);
+    await world.pass(90);
+    expect(world.row().status).toMatchObject({ phase: 'ready', node: 'n2' });
+    expect(world.running('store')).toEqual([]);
+    expect(world.run({ kind: 'service.unbind', name: 'store' }).kind).toBe('object');
+    await world.pass(3);
+    expect(world.running('store').map(({ spec }) => spec.node)).toEqual(['n2']);
+  });
+
   test('does not hold up a service that has run beside it', async () => {
     const world = await start(ofEngine, two, { together: false });
     world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });

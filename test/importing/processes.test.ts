@@ -389,6 +389,7 @@ test('for a secure cluster, the passwords of an ecosystem file and its .env beco
     URL: 'redis://:${secrets.store-web-url}@cache',
   });
   expect(attentionOf(draft).join('\n')).toMatch(/build does not get .*DB_PASSWORD/);
+  expect(attentionOf(draft).join('\n')).toMatch(/ecosystem.json has passwords.*\.orionignore/);
 });
 
 test('the name of a directory in PATH stays text', () => {

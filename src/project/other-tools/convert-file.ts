@@ -41,9 +41,9 @@ async function imported(file: string, options: ImportOptions): Promise<FileDraft
     case 'compose':
       return importCompose([file], options);
     case 'ecosystem':
-      return withPasswords(await importEcosystem(file, options.environment), options);
+      return withPasswords(await importEcosystem(file, options.environment), file, options);
     case 'procfile':
-      return withPasswords(importProcfile(file), options);
+      return withPasswords(importProcfile(file), file, options);
     default:
       throw new OrionError(
         'USAGE',
@@ -52,8 +52,11 @@ async function imported(file: string, options: ImportOptions): Promise<FileDraft
   }
 }
 
-const withPasswords = (draft: ManifestDraft, { name = draft.name, cluster }: ImportOptions): FileDraft =>
-  validated({ ...draft, stored: extractPasswords(draft, name, cluster) });
+const withPasswords = (
+  draft: ManifestDraft,
+  file: string,
+  { name = draft.name, cluster }: ImportOptions,
+): FileDraft => validated({ ...draft, stored: extractPasswords(draft, file, name, cluster) });
 
 function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined {
   if (isCompose(file)) return 'compose';

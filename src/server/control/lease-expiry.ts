@@ -62,7 +62,11 @@ export class LeaseExpiry {
 function isGivenUp({ metadata, status }: Node, lease: OpenLease, view: View): boolean {
   const { service, app } = lease;
   const rows = rowsOf(view);
-  const heirs = rows.all('service').filter((one) => inheritsLease(one, lease, rows));
+  // An heir may have begun on another node with data of its own. Only the lost replica's volume shows a user's decision.
+  const heirs = rows
+    .all('service')
+    .filter((one) => one.status.volumes?.some(({ name }) => lease.volumes.includes(name)))
+    .filter((one) => inheritsLease(one, lease, rows));
   const members = app === undefined ? [view.services.get(service) ?? []].flat() : view.membersOf(app);
   return (
     status.removing === true ||

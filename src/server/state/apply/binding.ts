@@ -10,6 +10,7 @@
 // D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. The
 //     directories of a service with a volume go first, and the volume follows by a move, a failover or a restore.
 // D8. `orion unbind` also lets the only writer of a share start, although its former node may still run it.
+// D9. If a service waits only for the lease of a deleted one, `orion unbind` ends that wait, and leaves the service with its own data.
 
 import { limits } from '../../../lib/limits.ts';
 import type { ApplyResult } from '../../../model/command.ts';
@@ -172,6 +173,18 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   const { app } = owner.spec;
   if (app !== undefined && index !== undefined) return refused('CONFLICT', ['unbind-app-member', name, app]);
   const owners = app === undefined ? [owner] : overlay.membersOf(app);
+  const done = (): ApplyResult => ({
+    kind: 'object',
+    created: false,
+    object: rowOf(overlay, name) ?? before,
+  });
+  const hasItsData = (one: Service): boolean =>
+    strandedIndexes(overlay, one).length === 0 &&
+    (one.status.volumes ?? []).every((volume) => isAlive(volume.node, overlay));
+  if (node === undefined && owners.every(hasItsData)) {
+    const inherited = owners.map((one) => endLeases(overlay, (lease) => inheritsLease(one, lease, overlay))); // D9
+    if (inherited.includes(true)) return done();
+  }
   const goesFirst = owners.some((one) => unboundBindings(one, node).length > 0); // D7
   for (const { metadata, status } of goesFirst ? [] : owners) {
     const volume = status.volumes?.find(
@@ -190,14 +203,19 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
       'CONFLICT',
       index === undefined ? ['not-bound', name] : ['replica-not-bound', name, index],
     );
-  return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+  return done();
 }
 
-/** Ends the leases of `owner` that nothing else would end (D8). False if it has none. */
-function endWait(overlay: Overlay, owner: Service): boolean {
-  const isEndless = (lease: OpenLease): boolean =>
-    lease.seconds === undefined &&
-    (lease.service === owner.metadata.name || inheritsLease(owner, lease, overlay));
+/** Ends the leases for which `owner` waits (D8). False if there are none. */
+const endWait = (overlay: Overlay, owner: Service): boolean =>
+  endLeases(
+    overlay,
+    (lease) => lease.service === owner.metadata.name || inheritsLease(owner, lease, overlay),
+  );
+
+/** Ends those of the chosen leases that nothing else would end. False if there are none. */
+function endLeases(overlay: Overlay, isChosen: (lease: OpenLease) => boolean): boolean {
+  const isEndless = (lease: OpenLease): boolean => lease.seconds === undefined && isChosen(lease);
   const nodes = overlay.nodes().filter(({ status }) => status.leases?.some(isEndless));
   for (const node of nodes) {
     const leases = node.status.leases?.filter((one) => !isEndless(one));
