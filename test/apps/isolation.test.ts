@@ -367,7 +367,7 @@ journey(
 
     step('an update passes its trial, and a rehearsal passes', async () => {
       await publish('1.1');
-      expect(await orion('update app/notes --yes')).toMatch(
+      expect(await orion('update app/notes --yes --verbose')).toMatch(
         /it now runs \S+notes:1\.1@[^]*trying them on a copy/,
       );
       expect(await page(`http://${lab.node.box.address}:81/`)).toBe('1.1\n');
