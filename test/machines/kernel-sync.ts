@@ -26,7 +26,7 @@ ${more}`;
 function start(more = ''): Promise<string> {
   mkdirSync(join(share, 'ledger'), { recursive: true });
   writeFileSync(join(share, 'ledger/compose.yaml'), compose(more));
-  return first.type('cd /share/ledger && orion start compose.yaml --protect --yes 2>&1');
+  return first.type('cd /share/ledger && orion start compose.yaml --protect --yes --verbose 2>&1');
 }
 
 const statusOfVolume = async (): Promise<Volume['status']> =>
