@@ -8,6 +8,7 @@ import type { Metadata } from './metadata.ts';
 import type { OrionObject, ServiceSpec } from './objects.ts';
 import type { StoredReason } from './refusals/reason.ts';
 import type { RevisionPin } from './services/image-pin.ts';
+import type { Origin } from './services/site-schema.ts';
 import type { ImageVariant } from './services/stored-image.ts';
 
 /** A user's write that apply accepted or refused. Serves the audit, idempotency and `/api/operations`. */
@@ -106,6 +107,8 @@ export interface RevisionRow {
   /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. */
   readonly overridesImageSignal?: true;
   readonly kept?: KeptValues;
+  /** The origins whose files had changed, as they were at its end (M6 of mounted-files.ts). */
+  readonly followed?: readonly Origin[];
   /** The values that differ from those of the revision before, such as `setting/mode`. */
   readonly changedValues?: readonly string[];
   /** The indexes on whose data a later revision has run while this one was the last complete one. */

@@ -289,3 +289,36 @@ test('after the loss of its directory, an exported file takes the app over as it
   writeFileSync(join(rescue, 'compose.yaml'), `${text}volumes: { more: {} }\n`);
   expect((await start(rescue)).stderr).toContain('x-exported must come last');
 });
+
+test("a start from another directory asks before it drops files of the cluster's copy", async () => {
+  const { cluster, signer } = await startLocked({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
+  await cluster.atHighestLevel();
+  const env = {
+    HOME: folderWith({}, 'home'),
+    ORION_TOKEN: await tokenFor(cluster, 'ann'),
+    ORION_CA: signer.certificate,
+    ORION_PEERS: cluster.peerUrls().join(','),
+  };
+  const start = (directory: string, ...options: string[]): Promise<Outcome> =>
+    orion(['start', join(directory, 'compose.yaml'), '--no-wait', ...options], env);
+  const file = 'name: edge\nservices: { edge: { image: localhost/web:1, volumes: ["./rules:/rules:ro"] } }\n';
+  const rules = { 'rules/a.yaml': 'a', 'rules/tls/b.yaml': 'b' };
+  const lost = folderWith({ 'compose.yaml': file, ...rules, 'rules/old.yaml': 'old' });
+  expect(await start(lost)).toMatchObject({ exitCode: 0 });
+  rmSync(join(lost, 'rules/old.yaml'));
+  expect(await start(lost)).toMatchObject({ exitCode: 0 });
+
+  const text = (await orion(['export', 'app/edge', '--compose'], env)).stdout;
+  const rescue = folderWith({ 'compose.yaml': text, 'rules/fire.yaml': 'fire' }, 'rescue');
+  const stranger = folderWith({ 'compose.yaml': file }, 'stranger');
+  for (const [directory, ...options] of [[rescue], [stranger, '--name', 'edge']] as const) {
+    const { exitCode, stderr } = await start(directory, ...options);
+    expect(stderr).toContain(`edge: ${directory}/rules lacks /rules/a.yaml, /rules/tls/b.yaml\n`);
+    expect(stderr).toContain(`orion cp edge:/rules ${directory}/rules\n`);
+    expect(exitCode).toBe(2);
+  }
+  const complete = folderWith({ 'compose.yaml': text, ...rules, 'rules/fire.yaml': 'fire' }, 'complete');
+  expect(await start(complete)).toMatchObject({ exitCode: 0 });
+  expect(await start(rescue, '--yes')).toMatchObject({ exitCode: 0 });
+});

@@ -2,21 +2,23 @@
 
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { NamedArchives } from '../../src/features/archives/named.ts';
 import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { levelNeededBy } from '../../src/model/command-level.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { fileKeySecret } from '../../src/model/security/own-secrets.ts';
 import { hasSecrets } from '../../src/model/security/secret-output.ts';
+import type { MountedArchive } from '../../src/model/services/mounted-files-schema.ts';
 import { fileKeysOf, withCurrentFiles } from '../../src/model/services/mounted-files.ts';
-import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
+import { decryptArchive, encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
 
 const stored = new Map<string, Buffer>();
 
 /** As a client sends the same `content`: encrypted with a new key each time. */
-function upload(content: number, claimed = content): object {
+function upload(content: number, claimed = content): Required<Omit<MountedArchive, 'key'>> {
   const sent = encryptArchive(Buffer.from(String(content)));
   const digest = `sha256:${randomHex(32)}`;
   stored.set(digest, sent.content);
@@ -210,6 +212,104 @@ test.each([
   const changes = [{ target: '/etc/app', path: '/srv/conf', replaces, files, ...place }];
   rig.lab.run({ kind: 'service.refreshFiles', fence: rig.lab.fence, name: 'web', changes });
   expect(rig.lab.service('web').status.revision).toBe(revision);
+});
+
+/** `web` mounts /etc/app and /certs from a project. */
+class OriginRig extends Rig {
+  /** A mount without content keeps the archive that the cluster has, as an exported file does. */
+  async start(node: string, contents: readonly (number | undefined)[], image = 'web'): Promise<void> {
+    const kept = this.state.services.get('web')?.spec.mountedFiles;
+    const mounts = ['/etc/app', '/certs'].map((target, at) => ({
+      target,
+      files: contents[at] === undefined ? kept?.[at]?.files : upload(contents[at]),
+    }));
+    const origins = mounts
+      .filter((_, at) => contents[at] !== undefined)
+      .map(({ target }) => ({ node, path: `/srv${target}`, service: 'web', target }));
+    this.lab.run({
+      ...(await this.command('shop', mounting('web', undefined, { mounts, image }))),
+      origins,
+    } as CommandBody);
+  }
+
+  follow(target: string, content: number): void {
+    const { secret = '', ...files } = upload(content);
+    const key = randomHex(16);
+    const change = {
+      target,
+      path: `/srv${target}`,
+      replaces: this.#live.find((one) => one.target === target)?.files.digest ?? '',
+      files: { ...files, key },
+      key: sealSecret(fileKeySecret(key), Buffer.from(secret)),
+    };
+    this.lab.run({ kind: 'service.refreshFiles', fence: this.lab.fence, name: 'web', changes: [change] });
+  }
+
+  get #live(): readonly { readonly target: string; readonly files: MountedArchive }[] {
+    const service = this.lab.service('web');
+    return withCurrentFiles(service, service.spec).mountedFiles ?? [];
+  }
+
+  /** What a new replica would read, after peers have removed the archives that nothing names. */
+  get contents(): readonly number[] {
+    const named = new NamedArchives(this.state);
+    for (const digest of stored.keys()) if (!named.has(digest)) stored.delete(digest);
+    return this.#live.map(({ files: { digest, key = '' } }) => {
+      const secret = this.state.security.secret(fileKeySecret(key))?.data ?? '';
+      return Number(decryptArchive(stored.get(digest) ?? Buffer.of(), secret).toString());
+    });
+  }
+}
+
+async function afterChanges(): Promise<OriginRig> {
+  const rig = new OriginRig();
+  await rig.start('n1', [1, 10]);
+  rig.follow('/etc/app', 2);
+  rig.follow('/certs', 20);
+  return rig;
+}
+
+const undo = { kind: 'service.undo', name: 'web' } as const;
+
+test.each<[string, Parameters<OriginRig['start']>, number[], number[]]>([
+  ['other files from another node', ['n2', [3, 30]], [3, 30], [2, 20]],
+  ['one mount from another node', ['n2', [3, undefined]], [3, 20], [2, 20]],
+  ['the first files from another node', ['n2', [1, 10]], [1, 10], [2, 20]],
+  ['other files from their origin', ['n1', [3, 20]], [3, 20], [2, 20]],
+  ['another image', ['n1', [2, 20], 'web:2'], [2, 20], [2, 20]],
+  ['only the edits', ['n1', [2, 20]], [2, 20], [1, 10]],
+])(
+  'files have followed their origin, and a start with %s is undone',
+  async (_what, start, started, undone) => {
+    const rig = await afterChanges();
+    await rig.start(...start);
+    expect(rig.contents).toEqual(started);
+    rig.run(undo);
+    expect(rig.contents).toEqual(undone);
+  },
+);
+
+test('an aborted rollout brings back the files that had followed their origin', async () => {
+  const rig = await afterChanges();
+  rig.lab.run(rig.lab.saying('web', 'complete'));
+  await rig.start('n2', [3, 30]);
+  rig.run({ kind: 'service.rollout', name: 'web', action: 'abort' });
+  expect(rig.contents).toEqual([2, 20]);
+});
+
+test('an undo that leaves the files alone goes on following their origin', async () => {
+  const rig = await afterChanges();
+  await rig.start('n1', [undefined, undefined], 'web:2');
+  rig.follow('/certs', 21);
+  rig.run(undo);
+  rig.follow('/etc/app', 3);
+  expect(rig.contents).toEqual([3, 21]);
+});
+
+test('a developer can undo to files that had followed their origin', async () => {
+  const rig = await afterChanges();
+  await rig.start('n2', [3, 30]);
+  expect([rig.asDeveloper(undo), rig.contents]).toEqual(['OK', [2, 20]]);
 });
 
 test('files of a node need the level at which every peer asks for the role admin', async () => {

@@ -42,8 +42,9 @@ export class NamedArchives {
   sources(): ReadonlyMap<string, ArchiveName> {
     const named = new Map<string, ArchiveName>();
     for (const service of this.#view.services.values()) {
-      for (const archive of currentArchivesOf(service)) named.set(archive.digest, archive);
-      for (const { spec } of [service, ...this.#view.revisionsOf(service.metadata.name)]) {
+      const revisions = this.#view.revisionsOf(service.metadata.name);
+      for (const archive of currentArchivesOf(service, revisions)) named.set(archive.digest, archive);
+      for (const { spec } of [service, ...revisions]) {
         for (const archive of archivesOf(spec)) named.set(archive.digest, archive);
       }
     }

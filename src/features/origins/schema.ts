@@ -2,8 +2,8 @@
 // certificate or an edited rule is there after a failover.
 //
 // O1. The leader asks the agent of each origin for changes. That uploads a new archive once the files have stopped changing.
-// O2. The status keeps that archive, and new replicas get it. The spec keeps the one that was sent, so the next start sees the change, and
-//     an undo has the earlier files. A replica on the origin's node has the new ones already.
+// O2. The status keeps that archive, and new replicas get it. The spec keeps the one that was sent, so the next start sees the change.
+//     A replica on the origin's node has the new ones already.
 // O3. A replica on another node is restarted with them, and so is any once the origin is in a volume.
 //     Files that keep changing are copied less and less often.
 

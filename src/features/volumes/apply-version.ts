@@ -190,10 +190,12 @@ function specAfterChange(
   service: Service,
   { program }: VersionChange,
 ): Service['spec'] | ApplyResult {
-  return specOfUndo(overlay, service, {
-    revision: service.status.revision,
-    spec: withProgram(service.spec, program),
-  });
+  const spec = withProgram(service.spec, program);
+  const { followed = [] } =
+    overlay
+      .revisionsOf(service.metadata.name)
+      .findLast((row) => same(row.spec.mountedFiles, spec.mountedFiles)) ?? {};
+  return specOfUndo(overlay, service, { revision: service.status.revision, spec, followed });
 }
 
 /** Requires that {@link problemWithVersion} has found none. `node` has the restored data, which `actor` has asked for. */

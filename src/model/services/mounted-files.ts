@@ -10,6 +10,7 @@
 // M5. Files that were sent from a node have an origin. There, the service mounts their path, so that changes reach it at once.
 //     An origin is kept in the status, with the digest of its archive. So an undo to other files ends it.
 //     Other nodes get the files as they are there by now (src/features/origins/).
+// M6. A revision keeps the files with which it has ended, and an undo or a revert brings these back.
 
 import { MiB } from '../../lib/limits.ts';
 
@@ -80,9 +81,14 @@ interface Refreshed<Files> {
   };
 }
 
-/** M5. The archives that are newer than those which were sent. */
-export const currentArchivesOf = <Files>({ status }: Refreshed<Files>): readonly Files[] =>
-  (status.site?.origins ?? []).flatMap(({ current }) => (current === undefined ? [] : [current]));
+/** M5, M6. The archives of a service and of its revisions that are newer than those which were sent. */
+export const currentArchivesOf = <Files>(
+  { status }: Refreshed<Files>,
+  revisions: readonly { readonly followed?: readonly { readonly current?: Files | undefined }[] }[] = [],
+): readonly Files[] =>
+  [...(status.site?.origins ?? []), ...revisions.flatMap(({ followed = [] }) => followed)].flatMap(
+    ({ current }) => (current === undefined ? [] : [current]),
+  );
 
 /** M5. `workload` with those archives. */
 export function withCurrentFiles<

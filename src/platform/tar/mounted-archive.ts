@@ -48,6 +48,15 @@ export async function unpackMounted(tar: Buffer, name: string, place: UnpackingP
   }
 }
 
+/** The paths of its files and links, relative to the mount. That of a mounted file is empty. */
+export async function filesInMounted(tar: Buffer): Promise<readonly string[]> {
+  const limits = { bytesMax: tar.length, entriesMax: mountedFileLimits.entriesMax };
+  const paths: string[] = [];
+  for await (const { kind, path } of new EntryFilter(Readable.from([tar]), limits).entries())
+    if (kind !== 'folder') paths.push(path.split('/').slice(1).join('/'));
+  return paths;
+}
+
 function setAccess(
   path: string,
   { kind, mode, stamp }: ReadEntry,

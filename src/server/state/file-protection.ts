@@ -29,10 +29,11 @@ function readableKeys(privileges: Privileges): ReadonlySet<string> {
   const ofOwner = (owner: Owner): readonly string[] => {
     const revisions = owner.kind === 'Service' ? rows.revisionsOf(owner.metadata.name) : [];
     const inherited = inheritanceOf(owner.metadata)?.mounts ?? [];
-    return [owner, ...revisions].flatMap(({ spec }) => {
+    return [{ spec: owner.spec, followed: [] }, ...revisions].flatMap(({ spec, followed = [] }) => {
       if (spec.mountedFiles === undefined) return [];
       const privilege = privileges.of(owner) ?? privileges.ofSpec({ ...owner, spec } as Owner, inherited);
-      return privilege === undefined ? fileKeysOf(spec) : [];
+      if (privilege !== undefined) return [];
+      return [...fileKeysOf(spec), ...followed.flatMap(({ current }) => current?.key ?? [])];
     });
   };
   const keys =

@@ -36,6 +36,7 @@ import { readStackSource } from '../../connection/stack-source.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { localNodesOf } from '../../local-nodes.ts';
 import type { Terminal } from '../../output/terminal.ts';
+import { readDroppedFiles } from './dropped-files.ts';
 import { keepProject } from './kept-compose.ts';
 import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
@@ -355,16 +356,22 @@ export class ComposeStart {
     const { name: app, stored, unset, data } = this.draft;
     const { context, say } = this.#terminal;
     const deployed = { app, stored, manifests, unset, converted: data.converted };
-    const losses = await readLosses(this.#client, deployed, context.env);
+    const dropped = await readDroppedFiles(this.#client, this.draft, this.#state.localNode);
+    const losses = [...(await readLosses(this.#client, deployed, context.env)), ...dropped];
     if (losses.length === 0) return;
     say(`warning: ${lossesText(losses).split('\n').map(printable).join('\n')}`);
     if (this.#request.yes) return;
     const names = variablesFor(losses).map((one) => one.split('=')[0]);
-    say(
-      names.length === 0
-        ? 'To keep them, correct the file, or start it from the directory that has them.'
-        : `To keep them, set ${names.join(', ')} in .env, or name their file with --env-file FILE.`,
-    );
+    const commands = dropped.flatMap(({ command }) => command ?? []);
+    if (commands.length < losses.length)
+      say(
+        names.length === 0
+          ? 'To keep them, correct the file, or start it from the directory that has them.'
+          : `To keep them, set ${names.join(', ')} in .env, or name their file with --env-file FILE.`,
+      );
+    if (commands.length > 0)
+      say("To keep the files, move yours aside, get the cluster's, and add your changes:");
+    for (const command of commands) say(`  ${printable(command)}`);
     await confirm(context, `this changes ${app} as shown`);
   }
 

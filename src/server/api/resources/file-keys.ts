@@ -9,7 +9,7 @@ import { fileKeySecret } from '../../../model/security/own-secrets.ts';
 import { fileKeyUse, type SecretUse } from '../../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
 import type { MountedArchive } from '../../../model/services/mounted-files-schema.ts';
-import { mountedArchivesOf } from '../../../model/services/mounted-files.ts';
+import { currentArchivesOf, mountedArchivesOf } from '../../../model/services/mounted-files.ts';
 import { decryptArchive, haveSameContent } from '../../../platform/pki/file-keys.ts';
 import type { Archives } from '../../../protocol/api/archives.ts';
 import { Privileges } from '../../state/privileged.ts';
@@ -45,7 +45,8 @@ export async function sealFileKeys(
   const storedOf = ({ table, name }: Mounter): readonly MountedArchive[] => {
     const owner = view.table(table).get(name);
     if (owner === undefined || (isDeveloper && privileges.of(owner) !== undefined)) return []; // M4
-    return mountedArchivesOf<MountedArchive>(owner.spec);
+    const followed = owner.kind === 'Service' && !isDeveloper ? currentArchivesOf(owner) : [];
+    return [...mountedArchivesOf<MountedArchive>(owner.spec), ...followed];
   };
   const current = manifests.flatMap(mountersIn).flatMap(storedOf);
   // An archive that all peers have lost is replaced by the new one.

@@ -4,6 +4,7 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
 import { fileKeySecret, isFileKeySecret } from '../../../model/security/own-secrets.ts';
 import { currentArchivesOf, fileKeysOf, mountedFileLimits } from '../../../model/services/mounted-files.ts';
 import type { SectionApplier } from '../feature.ts';
@@ -53,14 +54,14 @@ export function dropUnusedFileKeys(overlay: Overlay): void {
   const workloads = overlay.all('assignment').map(({ spec }) => spec.workload);
   const keys = [
     ...[...specs, ...workloads].flatMap(fileKeysOf),
-    ...overlay.services().flatMap(currentKeysOf),
+    ...overlay.services().flatMap((one) => currentKeysOf(one, overlay.revisionsOf(one.metadata.name))),
   ];
   const needed = new Set(keys.map(fileKeySecret));
   for (const row of storedKeys(overlay)) if (!needed.has(row.name)) overlay.security.delete(row);
 }
 
-const currentKeysOf = (service: Service): readonly string[] =>
-  currentArchivesOf(service).flatMap(({ key }) => key ?? []);
+const currentKeysOf = (service: Service, revisions?: readonly RevisionRow[]): readonly string[] =>
+  currentArchivesOf(service, revisions).flatMap(({ key }) => key ?? []);
 
 const storedKeys = ({ security }: Overlay): ReturnType<Overlay['security']['secrets']> =>
   security.secrets().filter(({ name }) => isFileKeySecret(name));

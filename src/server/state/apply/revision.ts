@@ -22,10 +22,12 @@ import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
 import { rowsForWayBack } from '../../../model/services/image-changes.ts';
+import { originsOf, withCurrentFiles } from '../../../model/services/mounted-files.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { type ReplacedImages, replacedImagesOf } from '../../../model/services/replaced-images.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
+import type { Origin } from '../../../model/services/site-schema.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import { withConditions } from '../conditions.ts';
@@ -76,6 +78,7 @@ export function beginRevision(
   },
 ): void {
   const { metadata } = service;
+  keepFollowedFiles(overlay, metadata.name);
   const wakes = revision > 1 && isAsleep(service.spec); // R7
   const isRepeated = revision > 1 && (repeats ?? pullsImage) !== undefined;
   const asked =
@@ -137,6 +140,27 @@ export function beginRevision(
     ...(changed.length > 0 && { changedValues: changed }),
     ...updated,
   });
+}
+
+/** M6 of mounted-files.ts. Call it before the service is written. */
+function keepFollowedFiles(overlay: Overlay, name: string): void {
+  const service = overlay.get('service', name);
+  const row = service && currentOf(overlay, service);
+  if (service === undefined || row === undefined) return;
+  const followed = originsOf(service, row.spec).filter(({ current }) => current !== undefined);
+  if (followed.length > 0) overlay.putRevision({ ...row, followed });
+}
+
+/**
+ * M6. The spec of `target` with the files that it had last, except where `service` still follows their origin. If the service has exactly
+ * that spec, the user has only started the edited files, and wants those from before the edit.
+ */
+export function withLastFiles(service: Service, target: Pick<RevisionRow, 'spec' | 'followed'>): ServiceSpec {
+  const placeOf = (one: Origin): readonly string[] => [one.target, one.node, one.link ?? one.path];
+  const live = originsOf(service, target.spec).map(placeOf);
+  const origins = target.followed?.filter((one) => !live.some((place) => same(place, placeOf(one))));
+  const spec = withCurrentFiles({ status: { site: { origins } } }, target.spec);
+  return hasSameRevision(service.spec, spec) ? target.spec : spec;
 }
 
 const listed = ({ container, env }: ServiceSpec): object => listingOf(container?.labels ?? {}, env);

@@ -29,6 +29,7 @@ import {
   syncCurrentRevision,
   recordRolloutResult,
   repeatRevision,
+  withLastFiles,
   withStopMark,
 } from './revision.ts';
 import { keepScale } from './scaling.ts';
@@ -85,9 +86,13 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
 export function specOfUndo(
   overlay: Overlay,
   service: Service,
-  target: Pick<RevisionRow, 'revision' | 'spec' | 'overridesImageSignal'>,
+  target: Pick<RevisionRow, 'revision' | 'spec' | 'overridesImageSignal' | 'followed'>,
 ): ServiceSpec | ApplyResult {
-  const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(overlay, service, target.spec);
+  const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(
+    overlay,
+    service,
+    withLastFiles(service, target),
+  );
   const { everyNode, scale } = service.spec;
   // Nothing would wake a sleeping service that returns to a revision without `scale`.
   const replicas = Math.max(

@@ -4,11 +4,16 @@ import { isPrivateSubnet } from '../../../model/network/app-ranges.ts';
 import { sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { SentOrigin } from '../../../model/services/mounted-files-schema.ts';
-import { originsOf } from '../../../model/services/mounted-files.ts';
-import { formerAddressLabel, type Site, type SiteReport } from '../../../model/services/site-schema.ts';
+import { originsOf, withCurrentFiles } from '../../../model/services/mounted-files.ts';
+import {
+  formerAddressLabel,
+  type Origin,
+  type Site,
+  type SiteReport,
+} from '../../../model/services/site-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
-import { repeatRevision } from './revision.ts';
+import { currentOf, repeatRevision, reviseValues } from './revision.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type Subnets = NonNullable<Site['subnets']>;
@@ -46,19 +51,25 @@ export function recordOrigins(
   const service = overlay.get('service', name);
   if (service === undefined) return false;
   const { spec, status } = service;
-  const origins: NonNullable<Site['origins']> = [];
-  for (const { service: owner, ...origin } of sent) {
-    const mount =
-      owner === name ? spec.mountedFiles?.find(({ target }) => target === origin.target) : undefined;
-    if (mount !== undefined) origins.push({ ...origin, digest: mount.files.digest });
-  }
-  const known = status.site?.origins?.map(({ current: _current, ...origin }) => origin);
-  if (origins.length === 0 || same(known, origins)) return false;
+  const own = sent.filter((one) => one.service === name);
+  if (own.length === 0) return false;
+  const known = originsOf(service, spec);
+  // A mount without a new origin keeps its own, and with it the files that have followed.
+  const origins = (spec.mountedFiles ?? []).flatMap(({ target, files: { digest } }): readonly Origin[] => {
+    const old = known.filter((one) => one.target === target);
+    const found = own.find((one) => one.target === target);
+    if (found === undefined) return old;
+    const { service: _service, ...origin } = { ...found, digest };
+    return old.some(({ current: _current, ...one }) => same(one, origin)) ? old : [origin];
+  });
+  if (same(status.site?.origins, origins)) return false;
   const isRevised = status.revision !== before?.status.revision;
-  if (!isRevised && originsOf(service, spec).length === 0) return false;
+  if (!isRevised && known.length === 0) return false;
   const after = { ...service, status: { ...status, site: { ...status.site, origins } } };
   if (isRevised) overlay.put('service', after);
-  else repeatRevision(overlay, after);
+  else if (same(withCurrentFiles(service, spec), withCurrentFiles(after, spec)))
+    repeatRevision(overlay, after);
+  else reviseValues(overlay, after, { kept: currentOf(overlay, service)?.kept }); // Other files are a version to undo.
   return !isRevised;
 }
 
