@@ -311,7 +311,7 @@ test("a start from another directory asks before it drops files of the cluster's
 
   const text = (await orion(['export', 'app/edge', '--compose'], env)).stdout;
   const rescue = folderWith({ 'compose.yaml': text, 'rules/fire.yaml': 'fire' }, 'rescue');
-  const stranger = folderWith({ 'compose.yaml': file }, 'stranger');
+  const stranger = folderWith({ 'compose.yaml': file, 'rules/c.yaml': 'c' }, 'stranger');
   for (const [directory, ...options] of [[rescue], [stranger, '--name', 'edge']] as const) {
     const { exitCode, stderr } = await start(directory, ...options);
     expect(stderr).toContain(`edge: ${directory}/rules lacks /rules/a.yaml, /rules/tls/b.yaml\n`);

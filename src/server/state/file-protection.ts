@@ -33,7 +33,7 @@ function readableKeys(privileges: Privileges): ReadonlySet<string> {
       if (spec.mountedFiles === undefined) return [];
       const privilege = privileges.of(owner) ?? privileges.ofSpec({ ...owner, spec } as Owner, inherited);
       if (privilege !== undefined) return [];
-      return [...fileKeysOf(spec), ...followed.flatMap(({ current }) => current?.key ?? [])];
+      return fileKeysOf(spec).concat(followed.flatMap(({ current }) => current?.key ?? []));
     });
   };
   const keys =

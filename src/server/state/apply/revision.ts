@@ -151,12 +151,13 @@ function keepFollowedFiles(overlay: Overlay, name: string): void {
   if (followed.length > 0) overlay.putRevision({ ...row, followed });
 }
 
+const placeOf = (one: Origin): readonly string[] => [one.target, one.node, one.link ?? one.path];
+
 /**
  * M6. The spec of `target` with the files that it had last, except where `service` still follows their origin. If the service has exactly
  * that spec, the user has only started the edited files, and wants those from before the edit.
  */
 export function withLastFiles(service: Service, target: Pick<RevisionRow, 'spec' | 'followed'>): ServiceSpec {
-  const placeOf = (one: Origin): readonly string[] => [one.target, one.node, one.link ?? one.path];
   const live = originsOf(service, target.spec).map(placeOf);
   const origins = target.followed?.filter((one) => !live.some((place) => same(place, placeOf(one))));
   const spec = withCurrentFiles({ status: { site: { origins } } }, target.spec);
