@@ -85,7 +85,11 @@ export class Tunnels implements Lifecycle {
         this.#options.copyInVolume({ ...request, storage }, ...tunnel),
       );
     this.#connect(id, (socket) => {
-      if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
+      if (replica === undefined)
+        return refuse(
+          socket,
+          'The replica is no longer running. If a rollout replaces it, try again when that is complete.',
+        );
       const tunnel = { replica, pausing: this.#options.pausing, onReplicaGone: () => {} };
       this.#open.add(tunnel);
       socket.once('close', () => this.#open.delete(tunnel));

@@ -194,7 +194,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
 
         Adopts 6 of 6, and needs SIZE here and as much on other machines.
         5 of 6 would survive the loss of this machine.
-        Your backups of this machine will miss named volumes, and apps that move away.
+        Your own backup tools will miss apps that move away, and any named volumes.
         adopted: blog    http://HOST:8151
         adopted: cache   tcp://HOST:8152
         adopted: notes   http://HOST:8153

@@ -115,7 +115,7 @@ test('the plan of 30 apps fits on a screen of 50 lines', async () => {
 
     Adopts 27 of 30, and needs 0B here and as much on other machines.
     24 of 27 would survive the loss of this machine.
-    Your backups of this machine will miss named volumes, and apps that move away.
+    Your own backup tools will miss apps that move away, and any named volumes.
     note: Watchtower stays, for the containers that stay: orion updates actual, audiobooks, bookstack and 24 more daily, after a trial, and only reports an update if it cannot try it or keep the data. To decline that: --skip watchtower"
   `);
   const rows = text
@@ -140,7 +140,7 @@ test('--verbose adds what changes in each project', async () => {
 
     Adopts 2 of 2, and needs 0B here and as much on other machines.
     2 of 2 would survive the loss of this machine.
-    Your backups of this machine will miss named volumes, and apps that move away.
+    Your own backup tools will miss apps that move away, and any named volumes.
     note: each container gets a new MAC address, a new host name unless it sets one, orion's labels and variables, and a shareable IPC namespace. In a secure cluster, one without added capabilities loses MKNOD
     note: without a quorum, such as while two of three machines are off, apps with data and automatic failover stop so as never to run twice. \`failover: { fence: false }\` in x-orion keeps an app running"
   `);
@@ -158,7 +158,7 @@ test('a cluster of one machine counts the same survivors as a plan without a clu
     Adopts 2 of 2, and needs 0B here and as much on other machines.
     1 of 2 would survive the loss of this machine, once there are three machines, or
     two and a witness.
-    Your backups of this machine will miss named volumes, and apps that move away."
+    Your own backup tools will miss apps that move away, and any named volumes."
   `);
 });
 

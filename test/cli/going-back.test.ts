@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEntry } from '../../src/model/volumes/history-schema.ts';
 import { momentsOf } from '../../src/model/volumes/moments.ts';
+import { versionText } from '../../src/views/explain/history-text.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { service, volume } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -37,6 +38,36 @@ test.for<[string, string | undefined, string[]]>([
     'POST /api/services/web/undo': problem(409, 'CHOICE_REQUIRED', 'choose'),
   });
   expect(await requestsOf(api, `rollout undo web ${options}`, /undo/, answer)).toEqual(requests);
+});
+
+test('an undo with data names the earlier image, and the fate of later writes', async () => {
+  const revisionOf = (index: number, digit: string): object => ({
+    index,
+    spec: { image: 'web:1' },
+    image: { id: 'id', digests: [`web@sha256:${digit.repeat(64)}`] },
+  });
+  const time = '2001-01-01T00:00:00.000Z';
+  const api = await FakeApi.start({
+    'GET /api/services': listOf(ofShop(service('web'))),
+    'GET /api/jobs': listOf(),
+    'GET /api/services/web/revisions': listOf(revisionOf(30, 'b'), revisionOf(20, 'a')),
+    'GET /api/apps/shop/undo-with-data': {
+      body: { revision: 25, services: ['web'], volumes: ['db'], time, warnings: [] },
+    },
+  });
+  const { stderr } = await orion(['rollout', 'undo', 'app/shop', '--with-data', '--peers', api.url]);
+  expect(stderr).toMatch(
+    /its revision 25 \(web with web:1@a{12}\), and the volume db to the data of .* Later writes then remain only in the history/,
+  );
+});
+
+test.each([
+  [{}, 'differs: web:1 with other files or values, db:1'],
+  [{ isOtherProgram: true as const }, 'differs: web:1@abc, db:1'],
+])('the history shows how a version differs under the same tag (%j)', (difference, text) => {
+  const members = ['db', 'web'].map((name) => ({ name, image: `${name}:1`, digest: 'sha256:abc' }));
+  const differences = [{ name: 'web', message: '', ...difference }];
+  expect(versionText({ version: { members, differences } })).toBe(text);
 });
 
 test.for<[string, string | undefined, string[]]>([

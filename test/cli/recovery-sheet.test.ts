@@ -1,7 +1,9 @@
 // The recovery sheet as people save and type it, its warnings, and when it is outdated.
 
+import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { labelsToInherit } from '../../src/cli/install/sheet/inheriting.ts';
+import { askForKey, type Dialogue } from '../../src/cli/install/sheet/preparation.ts';
 import { findSheet } from '../../src/features/alerts/find-sheet.ts';
 import { decodeText } from '../../src/lib/text-encoding.ts';
 import type { BackupTarget, Node, Secret, Service } from '../../src/model/objects.ts';
@@ -102,6 +104,14 @@ test('the sheet says what a recovery would not bring back', () => {
     { metadata: { name: 'web', owner: 'blog' }, spec: { mounts: [{ source: '/srv/blog' }] }, status: {} },
   ];
   expect(gapsWith({ members })).toContain('does not back up: blog');
+});
+
+test('a terminal asks again for a wrong key, and shows neither', async () => {
+  const stdin = Object.assign(Readable.from([`wrong\r${key.text}\r`]), { isTTY: true });
+  const stderr = Object.assign(new PassThrough({ encoding: 'utf8' }), { isTTY: true });
+  const say = (text: string): void => void stderr.write(`${text}\n`);
+  expect(await askForKey(sheet, { context: { stdin, stderr }, say } as unknown as Dialogue)).toBe(key.text);
+  expect(stderr.read()).toMatch(/^Recovery key: \n.+\nRecovery key: \n$/);
 });
 
 test('a sheet is missing once there are backups, and outdated after a change of what it has', () => {

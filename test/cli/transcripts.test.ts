@@ -51,7 +51,8 @@ test('an update says what it changes, and its steps only if it is verbose', asyn
   expect(quiet).toMatchInlineSnapshot(`
     "$ orion update service/photos-web --yes
     photos-web: photos:1.0 -> photos:1.1
-    app/photos: it now runs photos:1.1"
+    app/photos: it now runs photos:1.1
+    It has passed its trial. To go back: orion rollout undo app/photos"
   `);
   expect(verbose).toMatchInlineSnapshot(`
     "$ orion update service/photos-web --yes --verbose
@@ -61,6 +62,7 @@ test('an update says what it changes, and its steps only if it is verbose', asyn
     app/photos: stopping the app
     app/photos: keeping its data
     app/photos: starting the new images
-    app/photos: it now runs photos:1.1"
+    app/photos: it now runs photos:1.1
+    It has passed its trial. To go back: orion rollout undo app/photos"
   `);
 });

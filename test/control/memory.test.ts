@@ -163,7 +163,11 @@ test('only a confirmed --with-data moves apps and copies, and then nothing is le
   });
   expect(await cluster.orion('rebalance', '--with-data', '--dry-run')).toMatchObject({ exitCode: 0 });
   expect(places()).toBe('111111');
-  expect(await cluster.orion('rebalance', '--with-data', '--yes')).toMatchObject({ exitCode: 0 });
+  expect(await cluster.orion('rebalance', '--with-data', '--yes')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^(volume\/\w: (its copy )?moved .*\n)+$/),
+    stderr: expect.stringMatching(/^(plan: .*\n)+$/),
+  });
   await cluster.pass(15);
   const pairs = names.map((name) => `${world.row(name).status.node}>${world.copies(name).join()}`);
   expect(pairs.sort()).toEqual(['n1>n2', 'n1>n3', 'n2>n1', 'n2>n3', 'n3>n1', 'n3>n2']);

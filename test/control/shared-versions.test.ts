@@ -222,6 +222,15 @@ test.each([
   expect([await tagsAfterCheck(world), world.update().available?.obstacle]).toEqual([tags, obstacle]);
 });
 
+test.each([
+  ['16.4', expect.stringContaining('run `orion update db --to 16.4`')],
+  ['18.1', 'a new major version of a database may need a migration by hand'],
+])('a database without a range has a note for the version %s', async (tag, note) => {
+  const world = await released(photos());
+  publish(world, 'postgres', `16.3 ${tag}`);
+  expect((await request(world, { service: 'db' })).higher).toMatchObject([{ note }]);
+});
+
 test('without a range, a higher version is reported once, and never applied', async () => {
   const world = await released(photos({ update: 'auto' }));
   expect(await tagsAfterCheck(world)).toBe('v2.0 v2.0-cuda');

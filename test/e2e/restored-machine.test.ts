@@ -87,6 +87,7 @@ test('a new cluster prints its recovery key and one next step', async () => {
     "starting cluster home on this machine, pi-1 (ADDRESS)
     Cluster home runs. Its recovery key restores it from a backup if all machines are lost. Keep it on paper:
       KEY
+
     To add a machine, run this on it within 15 minutes:
       orion cluster join TOKEN
     Ctrl-C stops the peer and the agent on this machine; services continue. The same command starts them again.

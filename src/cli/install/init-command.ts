@@ -159,7 +159,11 @@ export class ClusterInitCommand extends InstalledCommand {
       sheet,
     );
     this.print(`\nCluster ${machine.cluster} runs again.\n\n${renderRows(rows, this.tableStyle('table'))}\n`);
-    this.print(`Print a new sheet with \`${sheetCommand}\`.\n`);
+    for (const { spec, status } of (await client.listAll('addresses')).items)
+      if (spec.node !== undefined && status.state === 'active' && status.holder === machine.name)
+        this.print(`This machine also answers at ${spec.address}, the address of ${spec.node}.\n`);
+    this.print('`orion export app/NAME --compose` gives you the Compose file of an app.\n');
+    this.print(`A restored cluster needs a new sheet: print it with \`${sheetCommand}\`.\n`);
     this.detail('`orion cluster invite --install` adds machines.');
     if (this.isAboutServices && rows.some(({ state }) => state === 'not back')) this.exitCode = exitFailed;
     await this.stay();

@@ -17,18 +17,16 @@ import { callerOf, tokensOf } from './user.ts';
 /** How long the third machine waits for its vote. It first copies the state and the archives. */
 const voteMs = 120_000;
 
-const addressStep =
-  '  orion address set ADDRESS   give the cluster one address that follows a healthy machine\n';
-
-const tolerant = (hasAddress: boolean): string => `Three peers vote: the cluster can now lose a machine. Next:
-
-  orion start DIRECTORY       run a program or a Compose app
-${hasAddress ? '' : addressStep}  orion ui                    open the dashboard
-
-`;
+/** `hasAddress`: the cluster has a shared address, or keeps that of a machine. */
+function tolerant(hasAddress: boolean): string {
+  const next = hasAddress
+    ? '`orion ui` opens the dashboard'
+    : '`orion address set ADDRESS` gives it one address that follows a healthy machine';
+  return `\nThree peers vote: the cluster can now lose a machine.\n${next}.\n`;
+}
 
 export const joinStep = (invitation: string): string =>
-  `To add a machine, run this on it within 15 minutes:\n  orion cluster join ${invitation}\n`;
+  `\nTo add a machine, run this on it within 15 minutes:\n  orion cluster join ${invitation}\n`;
 
 /** Follows the plain join line with the install line, if the cluster has a release or this program is one. */
 export async function printInstallLine(
@@ -77,7 +75,7 @@ export async function printFaultTolerance(
   if (outcome === true) {
     const addresses = await client.listAll('addresses').catch(() => undefined);
     return void context.stdout.write(
-      tolerant(addresses?.items.some(({ spec }) => spec.node === undefined) === true),
+      tolerant(addresses?.items.some(({ spec }) => spec.off !== true) === true),
     );
   }
   context.stderr.write(

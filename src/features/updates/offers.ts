@@ -14,6 +14,7 @@ import { appIn, currentRevision, updateMode, whyNotUpdatable, whyTagStays } from
 import {
   hasSeveralImages,
   imageOf,
+  isDatabase,
   jobsLeftBehind,
   tagOf,
   type VersionGroup,
@@ -149,14 +150,15 @@ function higherVersion(
   { higher, unsearched, releaseNotes }: FoundImage,
 ): Finding['higher'] {
   const tag = unsearched === undefined ? higher : service.status.update?.higher?.tag;
-  return tag === undefined
-    ? undefined
-    : {
-        tag,
-        note: `it has no range of tags; ${hintFor(rows, { group, service, tag })}`,
-        ...(releaseNotes && { releaseNotes }),
-      };
+  if (tag === undefined) return undefined;
+  const note =
+    isDatabase(service) && majorOf(tag) !== majorOf(tagOf(service))
+      ? 'a new major version of a database may need a migration by hand'
+      : `it has no range of tags; ${hintFor(rows, { group, service, tag })}`;
+  return { tag, note, ...(releaseNotes && { releaseNotes }) };
 }
+
+const majorOf = (tag: string): number | undefined => parseTag(tag)?.version[0];
 
 interface TagChange {
   readonly group: VersionGroup;

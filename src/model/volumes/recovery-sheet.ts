@@ -27,7 +27,10 @@ export function sheetProblem(sources: SheetSources): SheetProblem | undefined {
   const sheet = targets.find(({ status }) => status.sheet !== undefined)?.status.sheet;
   if (sheet === undefined) {
     if (targets.every(({ status }) => status.stateRepository === undefined)) return undefined;
-    return { kind: 'missing', message: 'no recovery sheet has been printed for the backups' };
+    return {
+      kind: 'missing',
+      message: 'no recovery sheet has been printed since the cluster was created or restored',
+    };
   }
   if (sheet.fingerprint === sheetFingerprint(sources)) return undefined;
   const message = `the recovery sheet of ${sheet.time.slice(0, 10)} is outdated, since a target or its secrets have changed, or the cluster was restored`;

@@ -51,18 +51,20 @@ export const describeEntry = (entry: HistoryEntry, nowMs = Date.now()): string =
 /** The images that have run on an entry, without their registries. */
 export function versionText({ version }: Pick<HistoryEntry, 'version'>): string {
   if (version === undefined) return 'version unknown';
-  const differing = new Set(version.differences.map(({ name }) => name));
+  const differing = new Map(version.differences.map((one) => [one.name, one]));
   // The cell may be cut, so the images that differ come first.
   const images = version.members
     .toSorted((a, b) => Number(differing.has(b.name)) - Number(differing.has(a.name)))
-    .flatMap(({ image, digest = '' }) => {
-      const name = image?.replace(/^.*\//, '');
-      const hasVersion = /[:@].*\d/.test(name ?? '') || digest === '';
-      return name === undefined
-        ? []
-        : hasVersion
-          ? name
-          : `${name}@${digest.replace(/^\w+:/, '').slice(0, 12)}`;
+    .flatMap(({ name: member, image, digest = '' }) => {
+      if (image === undefined) return [];
+      const name = image.replace(/^.*\//, '');
+      const difference = differing.get(member);
+      const isOtherImage = difference?.isOtherProgram === true;
+      // The current image may have the same tag.
+      const needsDigest = digest !== '' && !name.includes('@') && (isOtherImage || !/:.*\d/.test(name));
+      const text = needsDigest ? `${name}@${digest.replace(/^\w+:/, '').slice(0, 12)}` : name;
+      const isOtherSetup = difference !== undefined && !isOtherImage && difference.stays !== true;
+      return isOtherSetup ? `${text} with other files or values` : text;
     });
   const state = differing.size === 0 ? 'current' : 'differs';
   return images.length === 0 ? state : `${state}: ${[...new Set(images)].join(', ')}`;

@@ -53,13 +53,17 @@ function summaryOf(items: readonly Item[]): readonly string[] {
   if (apps.length === 0) return [];
   const surviving = apps.filter((one) => verdictOf(one) === 'yes');
   const isMeasured = apps.every(({ bytes }) => bytes !== undefined);
-  const space = formatBytes(apps.reduce((sum, { bytes = 0 }) => sum + bytes, 0));
+  const total = apps.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  const space =
+    isMeasured || total > 0
+      ? `${isMeasured ? '' : 'at least '}${formatBytes(total)} here and as much`
+      : 'space for their data here and';
   const isSmall = apps.some(({ outlook }) => outlook !== undefined);
   return [
-    `Adopts ${apps.length} of ${items.length}, and needs ${isMeasured ? '' : 'at least '}${space} here and as much on other machines.`,
+    `Adopts ${apps.length} of ${items.length}, and needs ${space} on other machines.`,
     ...(isMeasured ? [] : ['?: too many files to measure, or only root may read them.']),
     survivorsText(surviving.length, apps.length, isSmall),
-    'Your backups of this machine will miss named volumes, and apps that move away.',
+    'Your own backup tools will miss apps that move away, and any named volumes.',
   ];
 }
 

@@ -122,7 +122,7 @@ export async function restartApp(
   const response = await client.restartApp(name, { pull });
   const { services } = await readApp(client, name);
   const lineOf = (one: Service): string => {
-    if (isChanged(response, one)) return `${nameOf(one)} restarts as revision ${one.status.revision}`;
+    if (isChanged(response, one)) return `${nameOf(one)} restarts`;
     return one.spec.stopped === true
       ? `${nameOf(one)} stays stopped`
       : `${nameOf(one)} has completed, and does not run again: orion restart ${one.metadata.name} runs it`;
@@ -142,14 +142,7 @@ export async function undoApp(
   const response = await client.undoApp(name, options);
   const { services } = await readApp(client, name);
   const undone = services.filter((one) => isChanged(response, one));
-  const lines: string[] = [];
-  for (const one of services) {
-    const [newest] = undone.includes(one) ? (await client.revisions(one.metadata.name)).items : [];
-    lines.push(
-      newest === undefined
-        ? `${nameOf(one)} unchanged`
-        : `${nameOf(one)} rolls back to revision ${newest.repeats}, as revision ${newest.revision}`,
-    );
-  }
+  // The revisions of services would be mistaken for those of the app.
+  const lines = services.map((one) => `${nameOf(one)} ${undone.includes(one) ? 'rolls back' : 'unchanged'}`);
   return { services: undone, lines, warnings: response.warnings ?? [] };
 }

@@ -58,6 +58,7 @@ export class UpdateCommand extends OutputCommand {
 
     for (const one of checked.items) {
       this.say(`${one.service}: ${shortImage(one.current)} -> ${shortImage(one.available)}`);
+      if (one.releaseNotes !== undefined) this.say(`  release notes: ${printable(one.releaseNotes)}`);
       if (one.note !== undefined) this.say(`note: ${printable(one.note)}`);
     }
     for (const { service: other, available, note = '' } of checked.higher ?? [])
@@ -76,6 +77,8 @@ export class UpdateCommand extends OutputCommand {
     );
     this.exitCode = exitCode;
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${first.app}`] });
+    if (result?.outcome === 'updated')
+      this.say(`${trial ? 'It has passed its trial. ' : ''}To go back: orion rollout undo app/${first.app}`);
   }
 
   #list({ items, higher = [], problems }: Checked): Promise<void> {

@@ -111,6 +111,7 @@ export async function readUpdates(client: OrionClient): Promise<Listing<ListedUp
   return {
     items: updates.map((one) => Object.assign({ name: one.service }, one)),
     columns: updateColumns,
+    footer: 'This is from the last check. `orion update --check` asks the registries now.',
     warnings: listFailedChecks(services),
   };
 }

@@ -20,16 +20,16 @@ interface Following extends WaitOptions {
   readonly say: (text: string) => void;
 }
 
-export function dataMoveText({ kind, volume, services, from, to, sendBytes }: DataMove): string {
-  const what =
-    kind === 'copy'
-      ? 'its copy moves'
-      : services.length === 0
-        ? 'moves'
-        : `moves with ${namesText(services)}`;
-  const size = sendBytes === 0 ? '' : ` (${formatBytes(sendBytes)} to send)`;
-  return `${objectName('volume', volume)}: ${what} from ${from} to ${to}${size}`;
+function textWith(verb: string, { kind, volume, services, from, to }: DataMove): string {
+  const company = services.length === 0 ? '' : ` with ${namesText(services)}`;
+  const what = kind === 'copy' ? `its copy ${verb}` : `${verb}${company}`;
+  return `${objectName('volume', volume)}: ${what} from ${from} to ${to}`;
 }
+
+export const dataMoveText = (move: DataMove): string =>
+  `${textWith('moves', move)}${move.sendBytes === 0 ? '' : ` (${formatBytes(move.sendBytes)} to send)`}`;
+
+export const dataMovedText = (move: DataMove): string => textWith('moved', move);
 
 /** Throws the reason of the signal if that aborts. */
 export async function makeDataMove(client: OrionClient, move: DataMove, following: Following): Promise<void> {

@@ -23,9 +23,9 @@ import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { LiveLines } from '../../output/live-lines.ts';
 import { observe } from '../inspect/observe.ts';
-import { dataMoveText, makeDataMove } from './data-moves.ts';
+import { dataMovedText, dataMoveText, makeDataMove } from './data-moves.ts';
 
 export class RebalanceCommand extends OutputCommand {
   static override paths = [['rebalance']];
@@ -74,7 +74,8 @@ export class RebalanceCommand extends OutputCommand {
     const { moves, dataMoves = [], staying = [] } = result;
     const [made, offered] = this.withData ? [dataMoves, []] : [[], dataMoves];
     const isEven = plan.moves.length === 0 && (plan.dataMoves ?? plan.staying) === undefined;
-    const outcome = isEven ? ['nodes are even'] : [...moves.map(moveText), ...made.map(dataMoveText)];
+    const madeText = this.dryRun ? dataMoveText : dataMovedText;
+    const outcome = isEven ? ['nodes are even'] : [...moves.map(moveText), ...made.map(madeText)];
     const lines = [
       ...outcome.map((line) => (this.dryRun ? `${line} (dry run)` : line)),
       ...(offered.length === 0
@@ -117,15 +118,14 @@ export class RebalanceCommand extends OutputCommand {
     moves: readonly DataMove[],
     signal: AbortSignal,
   ): Promise<readonly DataMove[]> {
-    const { stderr } = this.context;
-    const lines = new LiveLines(stderr);
-    const say = (text: string): void => lines.note(text);
-    const onProgress = (volume: Volume): void =>
-      lines.show([{ key: volume.metadata.name, text: activityText(volume, progressSteps(stderr)) }]);
+    const lines = new LiveLines(this.context.stderr, undefined, { isQuiet: true });
+    const say = (text: string): void => lines.note(this.named(text));
     const done: DataMove[] = [];
     for (const move of moves) {
       if (signal.aborted) break;
-      say(`${dataMoveText(move)} ...`);
+      const step = { key: move.volume, text: this.named(`${dataMoveText(move)} ...`) };
+      const onProgress = (volume: Volume): void => lines.show([{ ...step, detail: activityText(volume) }]);
+      lines.show([step]);
       try {
         await makeDataMove(client, move, { signal, say, onProgress });
         done.push(move);

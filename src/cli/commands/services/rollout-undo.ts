@@ -3,8 +3,11 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import type { UndoOptions } from '../../../client/options.ts';
+import type { DataUndoPlan } from '../../../features/updates/schema.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { appNamed, membersOf } from '../../../model/apps.ts';
+import { imageText } from '../../../model/services/image-pin.ts';
+import { shortImage } from '../../../model/services/updates.ts';
 import { type AppGoal, appGoalOf } from '../../../views/apps/undo-goal.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -105,22 +108,15 @@ export class RolloutUndoCommand extends FollowCommand {
 
   async #undoWithData(client: OrionClient, { app: name, revision: wanted }: AppGoal): Promise<void> {
     const updates = client.appUpdates(name);
-    const { revision, services, volumes, time, warnings } = await updates.planUndo(wanted);
-    this.warn(warnings);
+    const plan = await updates.planUndo(wanted);
+    await this.readVolumeNames();
+    this.warn(plan.warnings);
     const members = membersOf(await readApp(client, name));
     const status = sayLeftOut(members, 'is not restored, and keeps its present files', (text) =>
       this.say(text),
     );
-    const data =
-      time === undefined
-        ? ''
-        : `, and ${volumes.join(', ')} to the data of ${timeText(time)} (${ageOf(time, Date.now())} old)`;
-    if (!this.yes)
-      await confirm(
-        this.context,
-        `this stops app/${name}, and returns ${services.join(', ')} to revision ${revision}${data}`,
-      );
-    const id = await updates.undo({ revision });
+    if (!this.yes) await confirm(this.context, this.named(await consequenceOf(client, name, plan)));
+    const id = await updates.undo({ revision: plan.revision });
     const { exitCode, result, line } = await followUpdate(
       this.context,
       updates,
@@ -140,4 +136,25 @@ export class RolloutUndoCommand extends FollowCommand {
     await this.sayTraces(client, [this.name]);
     if (this.follows) await this.follow(client, [this.name]);
   }
+}
+
+async function consequenceOf(
+  client: OrionClient,
+  app: string,
+  { revision, services, volumes, time }: DataUndoPlan,
+): Promise<string> {
+  const versions = await Promise.all(services.map((name) => versionAt(client, name, revision)));
+  const version = `this stops app/${app}, and returns it to its revision ${revision} (${versions.join(', ')})`;
+  if (time === undefined) return version;
+  const data = `the data of ${timeText(time)} (${ageOf(time, Date.now())} old)`;
+  const noun = volumes.length === 1 ? 'volume' : 'volumes';
+  return `${version}, and the ${noun} ${volumes.join(', ')} to ${data}. Later writes then remain only in the history`;
+}
+
+/** The service with the image that it had in a revision of its app. */
+async function versionAt(client: OrionClient, service: string, appRevision: number): Promise<string> {
+  const row = (await client.revisions(service)).items.find(({ index }) => index <= appRevision);
+  if (row?.spec.image === undefined) return service;
+  const digest = row.image === undefined || row.spec.image.includes('@') ? '' : `@${imageText(row.image)}`;
+  return `${service} with ${shortImage(row.spec.image + digest)}`;
 }

@@ -2,7 +2,7 @@
 
 import { Option } from 'clipanion';
 import { nowForAgesMs } from '../../../model/volumes/ages.ts';
-import type { HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
+import type { AppHistory, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { asEntry, versionText, whatOf, whereOf } from '../../../views/explain/history-text.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -30,7 +30,10 @@ const entryColumnsFor = (style: TableStyle, nowMs: number): readonly Column<Hist
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
 ];
 
-function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean): readonly Column<Moment>[] {
+function momentColumnsFor(
+  style: TableStyle,
+  { groups, moments, asOf }: AppHistory,
+): readonly Column<Moment>[] {
   const nameOf = (name: string): string => style.volumeNames?.of(name) ?? name;
   const volumes: Column<Moment> = {
     title: 'VOLUMES',
@@ -38,10 +41,11 @@ function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean):
     leaves: 2,
   };
   return [
-    ...columnsFor(style, nowMs, asEntry),
-    hasGroups ? volumes : { ...volumes, isWide: true },
+    ...columnsFor(style, nowForAgesMs(asOf, Date.now()), asEntry),
+    groups.length > 1 ? volumes : { ...volumes, isWide: true },
     {
-      title: 'LACKS',
+      title: 'MISSING VOLUMES',
+      ...(moments.every(({ lacks }) => lacks.length === 0) && { isWide: true as const }),
       cell: ({ lacks, isComplete }) =>
         lacks.map((name) => (isComplete ? `${nameOf(name)} (no copy)` : nameOf(name))).join(', '),
     },
@@ -66,12 +70,7 @@ export class VolumeHistoryCommand extends VolumeOrAppCommand {
   protected override async runOnApp({ name }: AppVolumes): Promise<void> {
     const history = await this.client().appVolumes(name).history();
     await this.show(history, {
-      table: ({ groups, moments, asOf }, style) =>
-        renderTable(
-          momentColumnsFor(style, nowForAgesMs(asOf, Date.now()), groups.length > 1),
-          moments,
-          style,
-        ),
+      table: ({ moments }, style) => renderTable(momentColumnsFor(style, history), moments, style),
       names: ({ moments }) => moments.map(({ id }) => id),
     });
     for (const warning of history.warnings) this.say(`warning: ${warning}`);

@@ -46,18 +46,21 @@ export async function requireProgram(
   system.run('env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', 'install', '--yes', name);
 }
 
-/** Asks until the key is right, or the input ends. Throws USAGE then. */
+/** Asks until the key is right, or the input ends. Throws USAGE then. A terminal does not show the key. */
 export async function askForKey(sheet: Sheet, { context, say }: Dialogue): Promise<string> {
-  const lines = createInterface({ input: context.stdin, output: context.stderr, prompt: 'Recovery key: ' });
+  const terminal = isTerminal(context.stdin);
+  const lines = createInterface({ input: context.stdin, terminal });
+  const prompt = (): void => void context.stderr.write('Recovery key: ');
   try {
-    lines.prompt();
+    prompt();
     for await (const line of lines) {
+      if (terminal) say('');
       try {
         assertKeyOf(sheet, line);
         return line;
       } catch (error) {
         say(messageOf(error));
-        lines.prompt();
+        prompt();
       }
     }
   } finally {
