@@ -192,8 +192,11 @@ export const groups: readonly Group[] = [
       onMachines(program('real-apps', 'real-apps/main.js compose journey', allCores)),
     ),
     needing(
-      'compose docker real-apps registry traefik',
-      onMachines(program('house', 'real-apps/main.js house', allCores)),
+      'compose docker real-apps registry restic-current traefik',
+      onMachines({
+        ...program('house', 'real-apps/main.js house getting-started', allCores),
+        timeout: '75m',
+      }),
     ),
     needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
     ...['podman-5', 'docker'].map((engine) =>
@@ -326,10 +329,6 @@ export const groups: readonly Group[] = [
     machines('machines-access', 'access'),
     needing('compose docker registry', machines('machines-ports', 'ports', allCores)),
     needing('chromium compose docker registry', machines('machines-dashboard', 'dashboard')),
-    needing(
-      'compose docker real-apps registry restic-current',
-      machines('getting-started', 'getting-started'),
-    ),
     needing('debootstrap docker postgres uml', machines('kernel', 'kernel', allCores)),
   ]),
 ];

@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | ports | access | dashboard | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | ports | access | dashboard | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; test/checks/suites.ts says what else `.ci/install` must add for a scenario.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -12,7 +12,6 @@ import { dashboard } from './dashboard.ts';
 import { everyday } from './everyday.ts';
 import { firewalls } from './firewalls.ts';
 import { databasePort, writerAt } from './fleet.ts';
-import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
 import {
   control,
@@ -61,9 +60,8 @@ const isOnlyCompose =
   positionals.every((one) =>
     /^(previous|older|protect|everyday|firewalls|networks|ports|access|dashboard)/.test(one),
   );
-// These supply their own files.
-if (['getting-started', 'kernel'].includes(positionals.join()))
-  mkdirSync(registryDirectory, { recursive: true });
+// It supplies its own files.
+if (positionals.join() === 'kernel') mkdirSync(registryDirectory, { recursive: true });
 else await prepareSupplies({ needsReleaseAndApp: !isOnlyCompose });
 // `npm ci` asks a registry only for the tarballs in its lock file.
 spawnInNetwork(
@@ -90,7 +88,6 @@ try {
     ports,
     access,
     dashboard,
-    'getting-started': gettingStarted,
     kernel,
   })) {
     if (positionals.length === 0 || positionals.includes(title)) await play(title, scenario);

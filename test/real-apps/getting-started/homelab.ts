@@ -1,20 +1,21 @@
-// What the reader of docs/getting-started.md has: a computer, machines without orion, Gitea under Compose, a registry and an S3 bucket.
+// What the reader of docs/getting-started.md has: a computer, machines without orion, Gitea behind Traefik under Compose, and an S3 bucket.
 // The network has no route out, so the Debian packages of the page are installed in advance.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../e2e/until.ts';
-import { curl } from '../real-apps/clients.ts';
-import { gitea } from '../real-apps/gitea/app.ts';
-import { publish, startRegistry } from '../real-apps/images/registry.ts';
-import { installDocker, supplyProject } from '../real-apps/lab.ts';
-import { ComposeProject } from '../real-apps/sites.ts';
-import { accessKey, rclone, secretKey } from '../volumes/backup-tools.ts';
-import { supplyCompose, supplyDocker } from './engines.ts';
-import { computer, first, second, third } from './fleet.ts';
-import { control, directory, hostAddress, Machine, spawnInNetwork } from './machine.ts';
-import { supplyReleaseFiles } from './supplies.ts';
+import { until } from '../../e2e/until.ts';
+import { computer, first, second, third } from '../../machines/fleet.ts';
+import { control, directory, hostAddress, Machine, spawnInNetwork } from '../../machines/machine.ts';
+import { supplyReleaseFiles } from '../../machines/supplies.ts';
+import { accessKey, rclone, secretKey } from '../../volumes/backup-tools.ts';
+import { curl } from '../clients.ts';
+import { gitea } from '../gitea/app.ts';
+import { createProxyNetwork, supplyStacks, traefik } from '../household/stacks.ts';
+import { publish } from '../images/registry.ts';
+import { installDocker } from '../lab.ts';
+import { ComposeProject } from '../sites.ts';
+import { traefikImage } from '../traefik/images.ts';
 
 export const newMachine = new Machine(5);
 
@@ -26,7 +27,7 @@ export const places: Readonly<Record<string, Machine>> = {
 };
 
 const otherNetwork = '10.78.0';
-export const sharedAddresses = { home: '10.77.0.200', elsewhere: `${otherNetwork}.200` };
+export const elsewhere = ({ address }: Machine): string => address.replace('10.77.0', otherNetwork);
 
 const s3Address = `${hostAddress}:9000`;
 export const bucket = `s3:http://${s3Address}/backups`;
@@ -34,12 +35,10 @@ export const bucket = `s3:http://${s3Address}/backups`;
 /** The tag in the Compose file, which follows the releases of Gitea. */
 const movingTag = 'gitea:1.25';
 
-function imageNamed(wanted: string): (typeof gitea.images)[number] {
-  return gitea.images.find(({ name }) => name === wanted) ?? assert.fail(`no image ${wanted}`);
+export function releaseGitea(version: string): Promise<void> {
+  const image = gitea.images.find(({ name }) => name === `gitea:${version}`) ?? assert.fail(version);
+  return publish({ ...image, name: movingTag });
 }
-
-export const releaseGitea = (version: string): Promise<void> =>
-  publish({ ...imageNamed(`gitea:${version}`), name: movingTag });
 
 async function startS3(): Promise<void> {
   const storage = join(directory, 's3');
@@ -51,13 +50,13 @@ async function startS3(): Promise<void> {
   await until('rclone listens', () => curl(`http://${s3Address}/`));
 }
 
-/** Starts all but the machines. */
-export async function startHomelab(giteaVersion: string): Promise<void> {
+/** Starts all but the machines. The computer finds Gitea at the address of the first, and trusts Traefik's certificate. */
+export async function startHomelab(): Promise<void> {
   for (const machine of Object.values(places)) await machine.power('wipe');
-  await Promise.all([supplyReleaseFiles(), supplyDocker(), supplyCompose(), control('fetch', 'restic')]);
-  await publish(imageNamed('postgres:15'));
-  await releaseGitea(giteaVersion);
-  await Promise.all([startRegistry(), startS3(), supplyProject(gitea), computer.power('up')]);
+  await Promise.all([supplyReleaseFiles(), supplyStacks(), control('fetch', 'restic')]);
+  await Promise.all([publish(traefikImage), startS3(), computer.power('up')]);
+  await computer.root(`echo '${first.address} ${gitea.host}' >> /etc/hosts`);
+  await computer.type(`echo 'cacert /share/projects/traefik/certs/cert.pem' > .curlrc`);
   await computer.type(`ln -s /share/release release && ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519`);
 }
 
@@ -78,14 +77,15 @@ export async function bootWithoutEngine(machine: Machine): Promise<void> {
   await machine.root('systemctl disable -q --now podman.socket podman.service; rm /usr/bin/podman');
 }
 
-/** From a file that says nothing about orion. */
+/** From files that say nothing about orion. Returns Gitea's project. */
 export async function startUnderCompose(machine: Machine): Promise<ComposeProject> {
-  const project = new ComposeProject(machine, gitea);
-  await project.create();
-  await machine.root(`mkdir -p /usr/local/lib/docker/cli-plugins; ln -s /share/docker-compose /usr/local/lib/docker/cli-plugins/
-    sed -i -e '/^x-orion:/,+1d' -e 's/gitea:1[.0-9]*/${movingTag}/' /home/tester/gitea/compose.yaml`);
-  await project.compose('up -d');
-  return project;
+  const [proxy, app] = [new ComposeProject(machine, traefik), new ComposeProject(machine, gitea)];
+  await Promise.all([proxy.create(), app.create()]);
+  await machine.root(`usermod -aG docker tester; ${createProxyNetwork}
+    cd /home/tester/gitea; mv proxy.yaml compose.override.yaml
+    sed -i -e '/^x-orion:/,+1d' -e 's/gitea:1[.0-9]*/${movingTag}/' compose.yaml`);
+  for (const project of [proxy, app]) await project.compose('up -d');
+  return app;
 }
 
 /** Their router leads to the registry and the bucket. */
