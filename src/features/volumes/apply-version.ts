@@ -21,7 +21,7 @@ import {
 } from '../../model/volumes/version-changes.ts';
 import { programOf, withProgram } from '../../model/volumes/versions.ts';
 import { applyJob } from '../../server/state/apply/job.ts';
-import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
+import { beginRevision, currentOf, withLastFiles } from '../../server/state/apply/revision.ts';
 import { specOfUndo } from '../../server/state/apply/service.ts';
 import { useIssues } from '../../server/state/apply/uses.ts';
 import { refusedWriters } from '../../server/state/apply/writers.ts';
@@ -195,7 +195,10 @@ function specAfterChange(
     overlay
       .revisionsOf(service.metadata.name)
       .findLast((row) => same(row.spec.mountedFiles, spec.mountedFiles)) ?? {};
-  return specOfUndo(overlay, service, { revision: service.status.revision, spec, followed });
+  return specOfUndo(overlay, service, {
+    revision: service.status.revision,
+    spec: withLastFiles(service, { spec, followed }),
+  });
 }
 
 /** Requires that {@link problemWithVersion} has found none. `node` has the restored data, which `actor` has asked for. */

@@ -27,10 +27,11 @@ export interface DroppedFiles extends Loss {
 
 const namesMax = 10;
 
+/** `mayGuess`: also names a mount whose stored files cannot be read. A script could not tell that from a loss, and an undo brings them back. */
 export async function readDroppedFiles(
   client: OrionClient,
   draft: ComposeDraft,
-  localNode: string | undefined,
+  { localNode, mayGuess }: { readonly localNode: string | undefined; readonly mayGuess: boolean },
 ): Promise<readonly DroppedFiles[]> {
   const copies = new StoredCopies(client, draft.name);
   const dropped: DroppedFiles[] = [];
@@ -50,7 +51,7 @@ export async function readDroppedFiles(
       const root = mount?.files ?? mount?.source;
       if (typeof root !== 'string') continue;
       const missing = (await copies.filesIn(name, files))?.filter((path) => !exists(join(root, path)));
-      if (missing?.length === 0) continue;
+      if (missing === undefined ? !mayGuess : missing.length === 0) continue;
       const words = ['orion', 'cp', `${name}:${target}`, root];
       dropped.push({
         text:

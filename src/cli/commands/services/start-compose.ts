@@ -356,7 +356,10 @@ export class ComposeStart {
     const { name: app, stored, unset, data } = this.draft;
     const { context, say } = this.#terminal;
     const deployed = { app, stored, manifests, unset, converted: data.converted };
-    const dropped = await readDroppedFiles(this.#client, this.draft, this.#state.localNode);
+    const dropped = await readDroppedFiles(this.#client, this.draft, {
+      localNode: this.#state.localNode,
+      mayGuess: isTerminal(context.stdin),
+    });
     const losses = [...(await readLosses(this.#client, deployed, context.env)), ...dropped];
     if (losses.length === 0) return;
     say(`warning: ${lossesText(losses).split('\n').map(printable).join('\n')}`);

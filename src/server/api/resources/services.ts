@@ -104,6 +104,7 @@ function revisionView(row: RevisionRow): RevisionView {
     pushed: _pushed,
     overridesImageSignal: _overrides,
     kept: _kept,
+    followed: _followed,
     laterWriters: _writers,
     hasLaterImage: _hasLaterImage,
     hasEnded: _hasEnded,

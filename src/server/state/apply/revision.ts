@@ -153,14 +153,18 @@ function keepFollowedFiles(overlay: Overlay, name: string): void {
 
 const placeOf = (one: Origin): readonly string[] => [one.target, one.node, one.link ?? one.path];
 
-/**
- * M6. The spec of `target` with the files that it had last, except where `service` still follows their origin. If the service has exactly
- * that spec, the user has only started the edited files, and wants those from before the edit.
- */
-export function withLastFiles(service: Service, target: Pick<RevisionRow, 'spec' | 'followed'>): ServiceSpec {
+type Followed = Pick<RevisionRow, 'spec' | 'followed'>;
+
+/** M6. The spec of `target` with the files that it had last, except where `service` still follows their origin. */
+export function withLastFiles(service: Service, target: Followed): ServiceSpec {
   const live = originsOf(service, target.spec).map(placeOf);
   const origins = target.followed?.filter((one) => !live.some((place) => same(place, placeOf(one))));
-  const spec = withCurrentFiles({ status: { site: { origins } } }, target.spec);
+  return withCurrentFiles({ status: { site: { origins } } }, target.spec);
+}
+
+/** Likewise. But if the service has exactly those files, the user has only started an edit, and wants the files from before it. */
+export function withEarlierFiles(service: Service, target: Followed): ServiceSpec {
+  const spec = withLastFiles(service, target);
   return hasSameRevision(service.spec, spec) ? target.spec : spec;
 }
 

@@ -28,7 +28,7 @@ import { pinFor, runsImageOf } from './image-pin.ts';
 import { keepImageVolumes, runsWorkload } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { withCurrentNetworking } from './ports.ts';
-import { beginRevision, currentOf, currentWorkload, withLastFiles } from './revision.ts';
+import { beginRevision, currentOf, currentWorkload, withEarlierFiles } from './revision.ts';
 import { keepStopped } from './stopping.ts';
 import { storedImageFor } from './stored-images.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
@@ -163,7 +163,7 @@ function revert(
   const reverts = service.status.revision;
   const revision = reverts + 1;
   const earlier = keepImageVolumes(overlay, service, {
-    ...withCurrentNetworking(overlay, service, withLastFiles(service, target)),
+    ...withCurrentNetworking(overlay, service, withEarlierFiles(service, target)),
     replicas: service.spec.replicas,
   });
   const before: Service = {

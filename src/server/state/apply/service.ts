@@ -29,7 +29,7 @@ import {
   syncCurrentRevision,
   recordRolloutResult,
   repeatRevision,
-  withLastFiles,
+  withEarlierFiles,
   withStopMark,
 } from './revision.ts';
 import { keepScale } from './scaling.ts';
@@ -91,7 +91,7 @@ export function specOfUndo(
   const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(
     overlay,
     service,
-    withLastFiles(service, target),
+    withEarlierFiles(service, target),
   );
   const { everyNode, scale } = service.spec;
   // Nothing would wake a sleeping service that returns to a revision without `scale`.
